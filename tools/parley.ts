@@ -17,6 +17,7 @@ import { groupCommand } from './operator/group-commands.ts';
 import { inviteCommand } from './operator/invite-commands.ts';
 import { reportCommand } from './operator/report-commands.ts';
 import { joinCommand } from './operator/join-command.ts';
+import { keyCommand } from './operator/key-command.ts';
 import { nodeCommand } from './operator/node-commands.ts';
 import { say } from './operator/output.ts';
 import { searchCommand } from './operator/search-commands.ts';
@@ -98,6 +99,7 @@ async function main(): Promise<void> {
     backupCommand(),
     restoreCommand(),
     recoverCommand(),
+    keyCommand(),
     caCommand(),
     userCommand(),
     sessionCommand(),

@@ -1,0 +1,24 @@
+/** `parley key create`: a key file for nodes that cannot make their own, such as those that read it from a Secret. */
+import { resolve } from 'node:path';
+import { Command } from 'commander';
+import { ParleyError } from '../../core/errors.ts';
+import { REAL_RANDOM } from '../../server/real-time.ts';
+import { say } from './output.ts';
+
+export function keyCommand(): Command {
+  const create = new Command('create')
+    .description('make a key file for a server or a cluster that has no data yet')
+    .argument('<file>', 'where it goes; one that is there is never replaced')
+    .action(async (file: string) => {
+      const { openKeyFile } = await import('../../storage-engine/key-file.ts');
+      const { path, created } = openKeyFile(resolve(file), {
+        isDataDirectoryNew: true,
+        random: REAL_RANDOM,
+      });
+      if (!created)
+        throw new ParleyError('BAD_FIELD', `${path} is there already, and data may depend on it`);
+      say(`A new key file was made: ${path}`);
+      say('Save a copy in a safe place: without it nothing can be read.');
+    });
+  return new Command('key').description('the key file').addCommand(create);
+}
