@@ -91,6 +91,8 @@ const PROOFS = [
   'broker/runtime/cluster-comparison.test.ts',
 ];
 
+const MACHINES = 'tests/cluster/machines.sys.test.ts';
+
 const BROWSER_S3 = 'tests/browser/s3.sys.test.ts';
 
 const UWS = 'gateways/websocket/uws-socket.test.ts';
@@ -131,7 +133,7 @@ const SUITES = [
   {
     name: 'cluster',
     files: ['tests/cluster/*.sys.test.ts'],
-    not: CLUSTER_LONG,
+    not: [...CLUSTER_LONG, MACHINES],
     timeoutMs: 240_000,
   },
   {
@@ -178,6 +180,16 @@ const SUITES = [
   { name: 'long', files: LONG, timeoutMs: 240_000, isFurther: true },
   { name: 'cluster-long', files: CLUSTER_LONG, timeoutMs: 240_000, isFurther: true },
   {
+    name: 'machines',
+    files: [MACHINES],
+    timeoutMs: 900_000,
+    isFurther: true,
+    lacks: () =>
+      COMPILERS.some((path) => existsSync(path)) && runs('unshare', '--net', 'ip', 'link')
+        ? ''
+        : 'partitions and power cuts of a cluster: they take root, ip and a C compiler (Debian: apt-get install iproute2 gcc libc6-dev)',
+  },
+  {
     name: 'browser-long',
     files: BROWSER_LONG,
     timeoutMs: 240_000,
@@ -190,6 +202,22 @@ const SUITES = [
     timeoutMs: 600_000,
     isFurther: true,
     lacks: () => (process.platform === 'linux' ? '' : 'installations: they are tried on Linux'),
+  },
+  {
+    name: 'upgrade',
+    files: ['tests/upgrade/*.sys.test.ts'],
+    timeoutMs: 600_000,
+    isFurther: true,
+    lacks: () => {
+      // The released version has no RocksDB for other machines.
+      if (process.platform !== 'linux' || process.arch !== 'x64')
+        return 'upgrades: the versions of before run on Linux x64';
+      return ['d9f5a09', '2742b741'].every((commit) =>
+        runs('git', '-C', ROOT, 'cat-file', '-e', commit),
+      )
+        ? ''
+        : 'upgrades: this clone lacks the history with the versions of before (git fetch --unshallow)';
+    },
   },
   {
     name: 'proxies',

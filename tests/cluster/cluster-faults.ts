@@ -30,7 +30,11 @@ export async function strike(cluster: ClusterProcess, random: () => number): Pro
 }
 
 /** Every shard has a leader, and all replicas have what it has, but for what is under way. */
-async function level({ nodes }: ClusterProcess): Promise<void> {
+export async function level({
+  nodes,
+}: {
+  readonly nodes: readonly { readonly url: string }[];
+}): Promise<void> {
   const deadline = performance.now() + LEVEL_DEADLINE_MS;
   const overAll = async (name: string): Promise<number> => {
     const each = await Promise.all(nodes.map(({ url }) => metricOf(url, `parley_store_${name}`)));

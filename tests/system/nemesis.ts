@@ -1,13 +1,17 @@
 /**
  * `npm run nemesis`: the whole of it: 50 kills of real processes and 20 power cuts under load.
  * `--kills`, `--cuts` and `--seed` change that; the last line is JSON and the exit code says it all.
- * With `--nodes 3` instead `--faults` of one node of a cluster at a time: killed, stopped for a while, its disk
- * wiped.
+ * With `--nodes 3` instead `--faults` of a cluster: a node is killed, stopped for a while, its disk wiped; and where
+ * networks may be made, machines are cut off from each other, and one, two or all lose their power.
  */
+import { spawnSync } from 'node:child_process';
 import { Command } from 'commander';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { strike } from '../cluster/cluster-faults.ts';
-import { buildInterposer } from './power-cut.ts';
+import { MachineFaults } from '../cluster/machine-faults.ts';
+import { hasEmptyNetwork, mayMakeNetworks } from '../cluster/machine-network.ts';
+import { Machines } from '../cluster/machines.ts';
+import { buildInterposer, compilerPath } from './power-cut.ts';
 import {
   loseThePower,
   NEMESIS_ENV,
@@ -75,6 +79,23 @@ async function clusterFaults(count: number, seed: number): Promise<NemesisReport
   }
 }
 
+async function machineFaults(count: number, seed: number): Promise<NemesisReport> {
+  const machines = new Machines();
+  const random = seeded(seed);
+  const faults = new MachineFaults(machines, random);
+  const fault = async (): Promise<void> => say(await faults.strike());
+  try {
+    await machines.start(NEMESIS_ENV);
+    const options = { server: machines, faults: count, random, fault, say };
+    return await runNemesis({ ...options, everyMs: CLUSTER_EVERY_MS, mayLosePushes: true });
+  } catch (error) {
+    for (const { id, server } of machines.nodes) say(`the log of node ${id}:\n${server.log}`);
+    throw error;
+  } finally {
+    await machines.remove();
+  }
+}
+
 interface Options {
   readonly nodes: number;
   readonly faults: number;
@@ -101,19 +122,22 @@ async function main(options: Options): Promise<void> {
 }
 
 async function ofCluster({ faults, seed }: Options): Promise<void> {
-  const result = await clusterFaults(faults, seed);
+  const hasMachines = compilerPath() !== undefined && mayMakeNetworks();
+  if (hasMachines && !hasEmptyNetwork()) {
+    // Node cannot leave its network namespace, so the run begins again in a new one.
+    const again = spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit' });
+    process.exitCode = again.status ?? 1;
+    return;
+  }
+  if (!hasMachines) say('LEFT OUT: partitions and power cuts: they take root, ip and a C compiler');
+  const result = await (hasMachines ? machineFaults : clusterFaults)(faults, seed);
   const isGood = report('cluster', result);
   say(JSON.stringify({ seed, nodes: 3, faults: result.faults, ...result.counts, good: isGood }));
   process.exitCode = isGood ? 0 : 1;
 }
 
 const program = new Command('nemesis')
-  .option(
-    '--nodes <n>',
-    '3: faults of one node of a cluster, instead of kills and power cuts',
-    Number,
-    1,
-  )
+  .option('--nodes <n>', '3: faults of a cluster, instead of kills and power cuts', Number, 1)
   .option('--faults <n>', 'faults of a cluster', Number, 200)
   .option('--kills <n>', 'kills of real processes', Number, 50)
   .option('--cuts <n>', 'power cuts', Number, 20)

@@ -14,6 +14,8 @@ export interface ServerUnderTestOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Another way to start it: a program and its arguments. */
   readonly program?: readonly string[];
+  /** A command that stands before Node and becomes it, such as one that enters a namespace. */
+  readonly within?: readonly string[];
 }
 
 export class ServerUnderTest {
@@ -21,7 +23,8 @@ export class ServerUnderTest {
   readonly root: string = mkdtempSync(join(tmpdir(), 'parley-sys-'));
   readonly dataDir: string = join(this.root, 'data');
   readonly #env: Readonly<Record<string, string>>;
-  readonly #program: readonly string[];
+  /** What the next start runs: a test of upgrades puts another version here. */
+  command: readonly string[];
   #child: ChildProcess | undefined;
   #log = '';
   #readyLine = '';
@@ -29,7 +32,7 @@ export class ServerUnderTest {
 
   constructor(options: ServerUnderTestOptions = {}) {
     this.#env = options.env ?? {};
-    this.#program = options.program ?? [MAIN];
+    this.command = [...(options.within ?? []), process.execPath, ...(options.program ?? [MAIN])];
   }
 
   get pid(): number {
@@ -74,7 +77,8 @@ export class ServerUnderTest {
   /** Begins a start without waiting for it. */
   spawn(more: Readonly<Record<string, string>> = {}): ChildProcess {
     this.#log = '';
-    const child = spawn(process.execPath, this.#program, {
+    const [program = '', ...words] = this.command;
+    const child = spawn(program, words, {
       env: { ...process.env, UV_THREADPOOL_SIZE: '16', ...this.settings, ...more },
       stdio: ['ignore', 'pipe', 'pipe'],
     });

@@ -1,0 +1,108 @@
+/** What may happen to three machines, without anybody losing a message. */
+import { rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { level } from './cluster-faults.ts';
+import type { Way } from './machine-network.ts';
+import type { Machine, Machines } from './machines.ts';
+
+/** Longer than an election takes, and often longer than nodes wait for a silent connection. */
+const AWAY_MS_MIN = 1000;
+const AWAY_MS_MAX = 8000;
+
+interface Struck {
+  readonly machines: Machines;
+  readonly random: () => number;
+  /** The machines in an order of chance. */
+  readonly a: Machine;
+  readonly b: Machine;
+  readonly c: Machine;
+}
+
+type Fault = (struck: Struck) => Promise<string>;
+
+const FAULTS: readonly Fault[] = [
+  async ({ a }) => {
+    await a.server.kill();
+    await a.start();
+    return `node ${a.id} was killed`;
+  },
+  async ({ a, random }) => {
+    process.kill(a.server.pid, 'SIGSTOP');
+    await away(random);
+    process.kill(a.server.pid, 'SIGCONT');
+    return `node ${a.id} was stopped`;
+  },
+  async ({ a, random }) => {
+    await a.server.kill();
+    // The cut empties the journal, whose writes a new disk never had.
+    a.power.cut(random);
+    rmSync(a.server.dataDir, { recursive: true });
+    await a.start();
+    return `node ${a.id} was wiped`;
+  },
+  ({ a, random }) => losePower([a], random),
+  ({ a, b, random }) => losePower([a, b], random),
+  ({ a, b, c, random }) => losePower([a, b, c], random),
+  (struck) => part(struck, [...between(struck.a, struck.b), ...between(struck.a, struck.c)]),
+  (struck) => part(struck, between(struck.a, struck.b)),
+  (struck) => part(struck, [way(struck.a, struck.b), way(struck.a, struck.c)]),
+];
+
+export const FAULT_KINDS: number = FAULTS.length;
+
+/** Brings every kind of fault about once, in an order of chance, before any comes again. */
+export class MachineFaults {
+  readonly #machines: Machines;
+  readonly #random: () => number;
+  #next: Fault[] = [];
+
+  constructor(machines: Machines, random: () => number) {
+    this.#machines = machines;
+    this.#random = random;
+  }
+
+  /** Returns when all are level again: two lost disks at once would be two of three. */
+  async strike(): Promise<string> {
+    const machines = this.#machines;
+    const random = this.#random;
+    if (this.#next.length === 0) this.#next = shuffled(FAULTS, random);
+    const [a, b, c] = shuffled(machines.nodes, random) as [Machine, Machine, Machine];
+    const what = await (this.#next.pop() as Fault)({ machines, random, a, b, c });
+    await level(machines);
+    return what;
+  }
+}
+
+/** The power goes while the disks are at work and have not yet said that they are done. */
+async function losePower(nodes: readonly Machine[], random: () => number): Promise<string> {
+  for (const { power } of nodes) power.holdSyncs();
+  await sleep(50 + random() * 150);
+  await Promise.all(nodes.map(({ server }) => server.kill()));
+  const lost = nodes.reduce((sum, { power }) => sum + power.cut(random).lost, 0);
+  await Promise.all(nodes.map((node) => node.start()));
+  return `the power of ${nodes.map(({ id }) => id).join(', ')} was cut, ${lost} writes were lost`;
+}
+
+async function part({ machines, random }: Struck, ways: readonly Way[]): Promise<string> {
+  for (const one of ways) machines.network.cut(one);
+  await away(random);
+  for (const one of ways) machines.network.mend(one);
+  return `nothing went from ${ways.map(({ from, to }) => `${from} to ${to}`).join(', ')}`;
+}
+
+function way(from: Machine, to: Machine): Way {
+  return { from: from.id, to: to.id };
+}
+
+function between(one: Machine, other: Machine): Way[] {
+  return [way(one, other), way(other, one)];
+}
+
+function away(random: () => number): Promise<void> {
+  return sleep(AWAY_MS_MIN + random() * (AWAY_MS_MAX - AWAY_MS_MIN));
+}
+
+function shuffled<Item>(items: readonly Item[], random: () => number): Item[] {
+  const drawn = items.map((item) => ({ item, lot: random() }));
+  return drawn.sort((one, other) => one.lot - other.lot).map(({ item }) => item);
+}

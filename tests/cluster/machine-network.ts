@@ -1,0 +1,82 @@
+/**
+ * A network of its own for each machine of a test: network namespaces on one bridge. The process that makes them
+ * must have a namespace of its own as well (`unshare --net`), so that nothing of this touches the real network and
+ * all of it goes with the processes.
+ */
+import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+
+const BRIDGE = 'bridge';
+const OWN_HOST = 254;
+/** The hardware address of nobody: what is sent to it is lost, and its sender is not told. */
+const NOWHERE = '02:00:00:00:00:00';
+
+/** Whether this process may make such networks: it takes root, `unshare`, `nsenter` and `ip`. */
+export function mayMakeNetworks(): boolean {
+  const bridge = ['--net', 'nsenter', 'ip', 'link', 'add', BRIDGE, 'type', 'bridge'];
+  return spawnSync('unshare', bridge, { stdio: 'ignore' }).status === 0;
+}
+
+/** Whether this process is in a namespace in which nothing was set up yet. */
+export function hasEmptyNetwork(): boolean {
+  return execFileSync('ip', ['-o', 'link', 'show', 'up'], { encoding: 'utf8' }) === '';
+}
+
+export function addressOf(machine: number): string {
+  return `10.77.0.${machine}`;
+}
+
+export class MachineNetwork {
+  /** A namespace lasts as long as a process is in it. These end with their input, and so with this process. */
+  readonly #keepers = new Map<number, ChildProcess>();
+
+  async start(machines: readonly number[]): Promise<void> {
+    if (!hasEmptyNetwork()) throw new TypeError('machines need a network namespace of their own');
+    run('ip link set lo up');
+    run(`ip link add ${BRIDGE} type bridge`);
+    run(`ip address add ${addressOf(OWN_HOST)}/24 dev ${BRIDGE}`);
+    run(`ip link set ${BRIDGE} up`);
+    for (const machine of machines) {
+      const keeper = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec cat']);
+      this.#keepers.set(machine, keeper);
+      await once(keeper.stdout, 'data');
+      run(`ip link add port${machine} type veth peer name eth0 netns ${keeper.pid}`);
+      run(`ip link set port${machine} master ${BRIDGE} up`);
+      this.#on(machine, 'ip link set lo up');
+      this.#on(machine, `ip address add ${addressOf(machine)}/24 dev eth0`);
+      this.#on(machine, 'ip link set eth0 up');
+    }
+  }
+
+  /** What stands before a command that is to run on the machine. */
+  within(machine: number): readonly string[] {
+    return ['nsenter', '--net', '--target', String(this.#keepers.get(machine)?.pid)];
+  }
+
+  /** Packets in this direction are lost without a word. */
+  cut({ from, to }: Way): void {
+    this.#on(from, `ip neighbour replace ${addressOf(to)} lladdr ${NOWHERE} dev eth0`);
+  }
+
+  mend({ from, to }: Way): void {
+    this.#on(from, `ip neighbour delete ${addressOf(to)} dev eth0`);
+  }
+
+  stop(): void {
+    for (const keeper of this.#keepers.values()) keeper.kill();
+  }
+
+  #on(machine: number, command: string): void {
+    run(`${this.within(machine).join(' ')} ${command}`);
+  }
+}
+
+export interface Way {
+  readonly from: number;
+  readonly to: number;
+}
+
+function run(command: string): void {
+  const [program = '', ...words] = command.split(' ');
+  execFileSync(program, words);
+}

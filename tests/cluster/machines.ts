@@ -1,0 +1,80 @@
+/** Three nodes as on three machines: each has its own network, its own disk and its own power plug. */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
+import { REAL_RANDOM } from '../../server/real-time.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { buildInterposer, type Interposer } from '../system/power-cut.ts';
+import { ServerUnderTest } from '../system/server-under-test.ts';
+import { addressOf, MachineNetwork } from './machine-network.ts';
+
+const NUMBERS = [1, 2, 3];
+const HTTP_PORT = 8080;
+const NODE_PORT = 8082;
+/** Three nodes at once, on a machine that may be busy. */
+const START_MS_MAX = 180_000;
+
+export class Machine {
+  readonly id: number;
+  readonly url: string;
+  readonly server: ServerUnderTest;
+  readonly power: Interposer;
+
+  constructor(id: number, server: ServerUnderTest) {
+    this.id = id;
+    this.url = `http://${addressOf(id)}:${HTTP_PORT}`;
+    this.server = server;
+    this.power = buildInterposer(server.dataDir, server.root);
+  }
+
+  start(): Promise<void> {
+    return this.server.start(this.power.env, START_MS_MAX);
+  }
+}
+
+export class Machines {
+  readonly #root: string = mkdtempSync(join(tmpdir(), 'parley-machines-'));
+  readonly #postgres = new EmbeddedPostgres({ dataDir: join(this.#root, 'accounts') });
+  readonly network: MachineNetwork = new MachineNetwork();
+  readonly nodes: Machine[] = [];
+  #turn = 0;
+
+  /** Each node in turn, as a balancer without health checks would answer. */
+  get url(): string {
+    return this.nodes[this.#turn++ % this.nodes.length]?.url ?? '';
+  }
+
+  /** The accounts' database is reached through a socket in its directory, and so from every network. */
+  async start(env: Readonly<Record<string, string>>): Promise<void> {
+    await this.network.start(NUMBERS);
+    mkdirSync(join(this.#root, 'accounts'));
+    const keyFile = join(this.#root, 'key');
+    openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    const all = {
+      ...LOAD_SETTINGS,
+      PARLEY_LOG_LEVEL: 'info',
+      PARLEY_HOST: '0.0.0.0',
+      PARLEY_HTTP_PORT: String(HTTP_PORT),
+      PARLEY_KEY_FILE: keyFile,
+      PARLEY_POSTGRES_URL: postgresUrlOf(await this.#postgres.start()),
+      PARLEY_CLUSTER_NODES: NUMBERS.map((id) => `${id}=${addressOf(id)}:${NODE_PORT}`).join(','),
+      ...env,
+    };
+    for (const id of NUMBERS) {
+      const own = { ...all, PARLEY_NODE_ID: String(id) };
+      const server = new ServerUnderTest({ env: own, within: this.network.within(id) });
+      this.nodes.push(new Machine(id, server));
+    }
+    await Promise.all(this.nodes.map((node) => node.start()));
+  }
+
+  async remove(): Promise<void> {
+    await Promise.all(this.nodes.map(({ server }) => server.kill()));
+    await Promise.all(this.nodes.map(({ server }) => server.remove()));
+    await this.#postgres.stop();
+    this.network.stop();
+    rmSync(this.#root, { recursive: true, force: true });
+  }
+}
