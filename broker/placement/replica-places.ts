@@ -69,8 +69,14 @@ class Holdings {
 
   /** The newest node gets a replica of the one that has most: the leading one (0), or another (1). */
   takeOver(from: 0 | 1): boolean {
-    const weight = (node: ReplicaId): number =>
-      from === 0 ? this.leads(node) * this.#places.length + this.holds(node) : this.holds(node);
+    // Weights are counted in one walk: a walk for each comparison takes seconds with hundreds of nodes.
+    const weights = new Map<ReplicaId, number>();
+    for (const [shard, one] of this.#places.entries())
+      for (const [at, node] of one.entries()) {
+        const forLeading = from === 0 && at === 0 ? this.#places.length : 0;
+        weights.set(node, (weights.get(node) ?? 0) + forLeading + (shard > 0 ? 1 : 0));
+      }
+    const weight = (node: ReplicaId): number => weights.get(node) ?? 0;
     for (const node of this.#others.toSorted((a, b) => weight(b) - weight(a) || a - b)) {
       const found = this.#places.find((one, shard) => {
         const at = one.indexOf(node);
