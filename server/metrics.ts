@@ -1,6 +1,7 @@
 /** `/metrics`: what the parts of every thread count, in the form that Prometheus reads. */
 import { Gauge, Counter, Registry, collectDefaultMetrics } from 'prom-client';
 import type { MetricSample } from '../core/observe.ts';
+import { threadTime } from './thread-time.ts';
 
 const DEADLINE_MS = 1000;
 
@@ -26,7 +27,8 @@ export class MetricsPage {
   }
 
   async text(): Promise<string> {
-    return `${await this.#process.metrics()}\n${await textOf(await this.#collect())}`;
+    const samples = [...(await this.#collect()), ...threadTime('main')];
+    return `${await this.#process.metrics()}\n${await textOf(samples)}`;
   }
 }
 

@@ -35,6 +35,7 @@ import { RedisPresence } from '../redis/redis-presence.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
 import { callsTo, serveCalls, transferred } from '../rpc.ts';
+import { threadTime } from '../thread-time.ts';
 import { startTelemetry } from '../telemetry.ts';
 import { LocalVerifier } from '../token-verifier.ts';
 import { Edge, originsOf, type EdgeSettings, type GatewayPorts } from './edge.ts';
@@ -262,7 +263,7 @@ class GatewayThread implements GatewayCalls {
       this.#elsewhere,
       ...(this.#counts ? [this.#counts] : []),
     ];
-    return Promise.resolve(parts.flatMap((part) => part.metrics()));
+    return Promise.resolve([...parts.flatMap((part) => part.metrics()), ...threadTime('gateway')]);
   }
 
   /** The gateway reads both whenever it needs them. */

@@ -18,6 +18,7 @@ import { pipe } from '../links/pipe.ts';
 import { createLogger, type LogLevel } from '../log.ts';
 import { REAL_CLOCK } from '../real-time.ts';
 import { callsTo, serveCalls, transferred } from '../rpc.ts';
+import { threadTime } from '../thread-time.ts';
 
 export interface NodesThreadOptions {
   readonly name: string;
@@ -162,6 +163,7 @@ class NodesThread implements NodesCalls {
         distrusted,
       ),
       ...(this.#certificate?.metrics() ?? []),
+      ...threadTime('nodes'),
     ]);
   }
 

@@ -1,0 +1,13 @@
+/** How busy a thread is. A node has one of each kind, so any of them can be full while the machine is not. */
+import type { MetricSample } from '../core/observe.ts';
+
+export const THREAD_TIME = 'parley_thread_cpu_seconds_total';
+
+/** Of the thread that calls. Nothing on Node 22.18, which does not tell. */
+export function threadTime(thread: 'main' | 'gateway' | 'store' | 'nodes'): MetricSample[] {
+  if (typeof process.threadCpuUsage !== 'function') return [];
+  const { user, system } = process.threadCpuUsage();
+  const help = 'Processor time of a thread, which has one core at most';
+  const value = (user + system) / 1e6;
+  return [{ name: THREAD_TIME, kind: 'counter', help, value, labels: { thread } }];
+}
