@@ -7,7 +7,6 @@
  *   <data dir>/postgres         the accounts of all      <data dir>.key the key of all
  */
 import { existsSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
 import { addressOf } from '../../gateways/listening.ts';
@@ -20,23 +19,12 @@ import { REAL_RANDOM } from '../real-time.ts';
 import { runService, type Service, type ServiceParts } from '../run.ts';
 import { reachable } from '../web-socket-url.ts';
 import { FrontDoor } from './front-door.ts';
+import { LOOPBACK, nodePorts, type NodePorts } from './node-ports.ts';
 import { NodeProcess } from './node-process.ts';
-
-interface NodePorts {
-  readonly http: number;
-  readonly grpc: number;
-  /** Where the other nodes reach it. */
-  readonly peers: number;
-}
 
 const NODES_MIN = 3;
 const NODES_MAX = 9;
 const NODES_FLAG = /^--nodes(?:=(.*))?$/;
-const LOOPBACK = '127.0.0.1';
-/** Below those that the system gives to outgoing connections: a node that restarts finds its own free. */
-const PORT_MIN = 12_000;
-const PORT_MAX = 32_000;
-const PORT_TRIES_MAX = 1_000;
 /** PostgreSQL is ended after the nodes. */
 const POSTGRES_STOP_MS = 6_000;
 
@@ -233,29 +221,4 @@ function withDatabase(
 ): Record<string, string | undefined> {
   const { PARLEY_POSTGRES_URL_FILE: _, ...others } = env;
   return { ...others, PARLEY_POSTGRES_URL: url };
-}
-
-async function nodePorts(count: number): Promise<readonly NodePorts[]> {
-  const taken = new Set<number>();
-  const next = async (): Promise<number> => {
-    for (let tries = 0; tries < PORT_TRIES_MAX; tries++) {
-      const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
-      if (taken.has(port) || !(await isFree(port))) continue;
-      taken.add(port);
-      return port;
-    }
-    throw new ParleyError('BACKEND_UNAVAILABLE', 'no free ports were found for the nodes');
-  };
-  const ports: NodePorts[] = [];
-  while (ports.length < count)
-    ports.push({ http: await next(), grpc: await next(), peers: await next() });
-  return ports;
-}
-
-function isFree(port: number): Promise<boolean> {
-  return new Promise((done) => {
-    const server = createServer();
-    server.once('error', () => done(false));
-    server.listen(port, LOOPBACK, () => server.close(() => done(true)));
-  });
 }

@@ -1,0 +1,41 @@
+/** Free ports for nodes on this machine. */
+import { createServer } from 'node:net';
+import { ParleyError } from '../../core/errors.ts';
+
+export interface NodePorts {
+  readonly http: number;
+  readonly grpc: number;
+  /** Where the other nodes reach it. */
+  readonly peers: number;
+}
+
+export const LOOPBACK = '127.0.0.1';
+/** Below those that the system gives to outgoing connections: a node that restarts finds its own free. */
+const PORT_MIN = 12_000;
+const PORT_MAX = 32_000;
+const PORT_TRIES_MAX = 1_000;
+
+export async function nodePorts(count: number): Promise<readonly NodePorts[]> {
+  const taken = new Set<number>();
+  const next = async (): Promise<number> => {
+    for (let tries = 0; tries < PORT_TRIES_MAX; tries++) {
+      const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN));
+      if (taken.has(port) || !(await isFree(port))) continue;
+      taken.add(port);
+      return port;
+    }
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'no free ports were found for the nodes');
+  };
+  const ports: NodePorts[] = [];
+  while (ports.length < count)
+    ports.push({ http: await next(), grpc: await next(), peers: await next() });
+  return ports;
+}
+
+function isFree(port: number): Promise<boolean> {
+  return new Promise((done) => {
+    const server = createServer();
+    server.once('error', () => done(false));
+    server.listen(port, LOOPBACK, () => server.close(() => done(true)));
+  });
+}
