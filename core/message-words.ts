@@ -85,7 +85,7 @@ export interface WantedWords {
   readonly stems: readonly string[];
 }
 
-function withTwo(written: string): string {
+export function withTwo(written: string): string {
   return written.replace(HAS_AS_TWO, (letter) => AS_TWO[letter] ?? letter);
 }
 

@@ -20,6 +20,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'CreateClaims',
   'CreateInvite',
   'CreateToken',
+  'CreateUser',
   'EnableUser',
   'EraseUser',
   'KeepMessages',
@@ -207,6 +208,12 @@ describe('who may operate a server over HTTP', () => {
       },
       { ...acts[0], outcome: 'done', closes: 'entry 1' },
     ]);
+  });
+
+  it('the entry of a new account does not hold its name, which has to go when the account is erased', async () => {
+    await ask('CreateUser', person('admin'), { username: 'dora', displayName: 'Dora Pike' });
+    assert.deepEqual(outcomes(), ['admin.create-user begun', 'admin.create-user done']);
+    assert.doesNotMatch(JSON.stringify(acts), /dora/i);
   });
 
   it('of a change of settings an entry has no secret, also where the change is refused', async () => {

@@ -58,6 +58,10 @@ export function requestCodec(method: DescMethod): Codec<Message> {
   return anyCodec(method.input);
 }
 
+export function answerCodec(method: DescMethod): Codec<Message> {
+  return anyCodec(method.output);
+}
+
 /** A node of a newer version says more than this one knows of: the rest holds all the same. */
 function knownPart(type: DescMessage, answer: Uint8Array): Uint8Array {
   try {

@@ -10,7 +10,7 @@ import { refusalOf } from '../../gateways/grpc/grpc-calls.ts';
 import type { Act, ActDetails, AuditLog } from '../../services/audit/contract.ts';
 import { Repeats } from '../../services/audit/repeats.ts';
 import type { Administration } from '../../services/identity/administration.ts';
-import { answerCall, requestCodec, type AdminHandlers } from './admin-calls.ts';
+import { answerCall, answerCodec, requestCodec, type AdminHandlers } from './admin-calls.ts';
 import { actOf, ruleOf, type AdminRule } from './admin-rules.ts';
 
 /** Who calls. */
@@ -49,9 +49,9 @@ export class AdminDesk {
     const act = await this.#actOf(method, request, operator);
     const run = (): Promise<Uint8Array> =>
       answerCall(this.#parts.handlers, method, signedBy(method, request, operator));
-    if (rule.kind === 'acts') return this.#noteBoth(rule, act, run);
+    if (rule.kind === 'acts') return this.#noteBoth(method, act, run);
     const isLook = rule.kind === 'looks' || rule.isMachine;
-    return isLook ? this.#noteOnce(rule, act, run) : this.#noteFirst(rule, act, run);
+    return isLook ? this.#noteOnce(rule, act, run) : this.#noteFirst(method, act, run);
   }
 
   /**
@@ -73,16 +73,17 @@ export class AdminDesk {
   }
 
   async #noteBoth(
-    { isMachine }: AdminRule,
+    method: DescMethod,
     act: Omit<Act, 'outcome'>,
     run: () => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
     const { audit } = this.#parts;
+    const { isMachine } = ruleOf(method);
     const begun = isMachine ? undefined : await audit.record({ ...act, outcome: 'begun' });
     const ended = begun === undefined ? act : { ...act, closes: begun };
     try {
       const answer = await run();
-      audit.note({ ...ended, outcome: 'done' });
+      audit.note({ ...ended, about: madeBy(method, answer) ?? act.about, outcome: 'done' });
       return answer;
     } catch (thrown) {
       audit.note({ ...ended, outcome: refusalOf(thrown).reason });
@@ -92,14 +93,14 @@ export class AdminDesk {
 
   /** Of an import's hundreds of calls the first one in a while is noted, before it begins. */
   async #noteFirst(
-    rule: AdminRule,
+    method: DescMethod,
     act: Omit<Act, 'outcome'>,
     run: () => Promise<Uint8Array>,
   ): Promise<Uint8Array> {
     const key = keyOf(act);
     if (!this.#known.isNew(key)) return run();
     try {
-      return await this.#noteBoth(rule, act, run);
+      return await this.#noteBoth(method, act, run);
     } catch (thrown) {
       this.#known.forget(key);
       throw thrown;
@@ -169,6 +170,14 @@ function readable(method: DescMethod, request: Uint8Array): Readonly<Record<stri
   } catch {
     return {};
   }
+}
+
+/** Undefined = the method makes nothing that its entry is to be about. */
+function madeBy(method: DescMethod, answer: Uint8Array): string | undefined {
+  const { makes } = ruleOf(method);
+  if (makes === undefined) return undefined;
+  const fields: Readonly<Record<string, unknown>> = { ...answerCodec(method).decode(answer) };
+  return String(fields[makes]);
 }
 
 /** Who acts is known here, whatever a request says. */

@@ -20,6 +20,8 @@ export interface AdminRule<Field extends string = string> {
   readonly isMachine: boolean;
   /** Whom or what it is about. */
   readonly about: Field | '';
+  /** Of the answer, the id of what the call made: that is what it was about, once it is done. */
+  readonly makes?: string;
   /** What else of the request is noted. */
   readonly notes: readonly Field[];
   /** Takes out of a noted text what may not stand in the log. */
@@ -72,6 +74,10 @@ const RULES: Rules = {
   disableUser: acts('user'),
   enableUser: grave('user'),
   setUserRole: grave('user', ['role']),
+  // The name stays out of the log, which outlives an account that is erased.
+  createUser: { ...grave(), makes: 'userId' },
+  getQuota: looks('user'),
+  setQuota: acts('user', ['size']),
   listSessions: looks('user'),
   endSessions: acts('user', ['sessionId']),
 

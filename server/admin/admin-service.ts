@@ -9,6 +9,7 @@ import { urlFault } from '../../services/outside/public-address.ts';
 import type { AdminHandlers } from './admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import { auditHandlers } from './audit-service.ts';
+import { peopleHandlers } from './people-service.ts';
 import { ofPrivacy, type PrivacyWork } from './privacy-service.ts';
 import { settingsHandlers, type SettingsServiceParts } from './settings-service.ts';
 import { signInHandlers } from './sign-in-service.ts';
@@ -112,6 +113,7 @@ export function adminHandlers(parts: AdminServiceParts): AdminHandlers {
     addNode: (request) => parts.members.addNode(request),
     removeNode: (request) => parts.members.removeNode(request),
     ...ofUsers(parts),
+    ...peopleHandlers(parts),
     ...ofSessions(parts),
     ...ofKeys(parts),
     ...ofBots(parts),

@@ -32,6 +32,14 @@ export interface UserRecord {
   readonly role: UserRole;
 }
 
+/** What the files of a user take. */
+export interface FileUse {
+  readonly usedBytes: number;
+  /** Undefined = the operator gave this user no other quota than everybody. */
+  readonly ownBytesMax: number | undefined;
+  readonly isGuest: boolean;
+}
+
 /** A code for PARLEY_SIGNUP=invite, without the code. */
 export interface InviteRecord {
   /** The beginning of the code's hash: names it and does not give it away. */
@@ -54,6 +62,9 @@ export interface AdministrationStore {
   setDisabled(userId: UserId, timeMs: number | undefined): Promise<boolean>;
   /** False: the user had this role before. */
   setRole(userId: UserId, role: UserRole, timeMs: number): Promise<boolean>;
+  fileUse(userId: UserId): Promise<FileUse>;
+  /** Undefined = what holds for everybody. */
+  setQuota(userId: UserId, bytesMax: number | undefined): Promise<void>;
   /** The live ones, newest sign-in first. */
   listSessions(
     userId: UserId,

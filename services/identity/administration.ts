@@ -3,10 +3,11 @@
  * makes and revokes invites and service tokens. Works beside a running service and without one. Doing
  * again what was done says so and changes nothing.
  */
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, decodeUuid, type UserId } from '../../core/ids.ts';
+import { AccountOffice } from './account-office.ts';
 import { claimHash, codeHash, newSignupCode } from './accounts.ts';
 import type { AdministrationStore, InviteRecord, UserRecord } from './administration-store.ts';
 import { commandsIn } from './bot-commands.ts';
@@ -19,6 +20,7 @@ import type { ReportAct, ReportRow } from './report-store.ts';
 import type { Mailer } from './sign-in/email.ts';
 import { SignInOffice } from './sign-in/sign-in-office.ts';
 import { sessionIdOf, userIdOf } from './new-ids.ts';
+import { newPassword } from './new-password.ts';
 import type { AccountRow, IdentityStores, ListedSession, Passwords, RevokeMatch } from './ports.ts';
 import { ServiceTokens } from './service-tokens.ts';
 import { checkName, checkPassword, checkWords, foldName } from './text-rules.ts';
@@ -81,16 +83,14 @@ export interface Listed<T> {
 
 const PAGE_MAX = 500;
 const INVITE_ID = /^[0-9a-f]{16}$/;
-/** Without letters and digits that are taken for one another when read out. */
-const PASSWORD_LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
-const PASSWORD_GROUPS = 4;
-const GROUP_LETTERS = 4;
 
 export class Administration {
   readonly #parts: AdministrationParts;
   readonly #tokens: ServiceTokens;
   readonly #bots: Bots;
   readonly privacy: PrivacyActs;
+  /** New accounts, and quotas. */
+  readonly office: AccountOffice;
   /** The ways in which people sign in. */
   readonly signIn: SignInOffice;
 
@@ -98,6 +98,7 @@ export class Administration {
     const { accounts, signIn: store, factors } = parts.stores;
     this.#parts = parts;
     this.signIn = new SignInOffice({ ...parts, accounts, store, factors });
+    this.office = new AccountOffice({ ...parts, accounts, store: parts.stores.administration });
     this.#bots = new Bots({ ...parts, revoke: (match) => this.#revoke(match) });
     this.#tokens = new ServiceTokens(parts.stores.serviceTokens, parts.clock);
     this.privacy = new PrivacyActs({
@@ -445,11 +446,4 @@ async function paged<T>(
 
 function inviteIdOf(code: string): string {
   return Buffer.from(codeHash(code)).toString('hex').slice(0, 16);
-}
-
-/** 79 random bits that can be read out on the telephone. */
-function newPassword(): string {
-  const letter = (): string => PASSWORD_LETTERS.charAt(randomInt(PASSWORD_LETTERS.length));
-  const group = (): string => Array.from({ length: GROUP_LETTERS }, letter).join('');
-  return Array.from({ length: PASSWORD_GROUPS }, group).join('-');
 }

@@ -70,9 +70,10 @@ const SQL = {
      select $1::uuid, $2::uuid, $3::uuid, $4, $5, $6, $7::bigint, $8::bytea, $9::boolean, $10, $11, '[]',
        $12::timestamptz, $14::timestamptz
      where (select coalesce(sum(size_bytes), 0) from media where uploader_id = $2::uuid) + $7::bigint
-       <= $13::bigint
+       <= coalesce((select bytes_max from media_quotas where user_id = $2::uuid), $13::bigint)
      on conflict (uploader_id, request_id) do nothing returning media_id`,
   ),
+  ownQuota: read('media_own_quota', 'select bytes_max from media_quotas where user_id = $1'),
   find: read('media_find', `select ${COLUMNS} from media where media_id = $1 and state <> 'gone'`),
   findRequest: read(
     'media_find_request',
@@ -189,8 +190,8 @@ export class MediaTables {
   }
 
   /**
-   * False = the request was made before, or the user has no space left. With `workedMs` nobody looks at the file any
-   * more.
+   * False = the request was made before, or the user has no space left: by a quota of the user's own, else by
+   * `userBytesMax`. With `workedMs` nobody looks at the file any more.
    */
   async insert(
     row: Omit<MediaRow, 'renditions'>,
@@ -214,6 +215,12 @@ export class MediaTables {
       workedMs === undefined ? null : new Date(workedMs),
     ]);
     return inserted.length > 0;
+  }
+
+  /** Undefined = the operator gave this user no other quota than everybody. */
+  async ownBytesMax(userId: string): Promise<number | undefined> {
+    const [row] = await this.#database.query(SQL.ownQuota, [uuidOf('usr', userId)]);
+    return row === undefined ? undefined : numberIn(row, 'bytes_max');
   }
 
   find(mediaId: string): Promise<MediaRow | undefined> {

@@ -32,6 +32,7 @@ import { deliveredAs, isAllowed, kindOf, mimeTypeOf } from './media-types.ts';
 import { ORIGINAL, type MediaRow, type MediaTables } from './media-tables.ts';
 import type { MediaUses } from './media-uses.ts';
 import type { MediaProcessing } from './processing.ts';
+import { usualBytesMax } from './quota.ts';
 import { PART_BYTES, partBytesOf, partCountOf, type FileStore } from './ports.ts';
 
 export interface MediaParts {
@@ -52,9 +53,6 @@ const LINK_STEP_MS = 5 * 60_000;
 const HASH_BYTES = 32;
 const NO_HASH = 'is not a SHA-256: 32 bytes in base64';
 const SOON_MS = 10_000;
-
-/** Anybody can be a guest again and again. */
-const GUEST_BYTES_MAX = 100 * 1024 * 1024;
 
 export class Media implements MediaService, MediaReading {
   readonly #parts: MediaParts;
@@ -100,16 +98,14 @@ export class Media implements MediaService, MediaReading {
       uploadId: await files.begin(keyOf(mediaId)),
       createTimeMs: nowMs,
     };
-    const bytesMax = isGuest
-      ? Math.min(GUEST_BYTES_MAX, settings.mediaUserBytesMax)
-      : settings.mediaUserBytesMax;
+    const bytesMax = usualBytesMax(settings, isGuest);
     if (await tables.insert(row, bytesMax))
       return this.#uploadOf({ ...row, renditions: [] }, parts, true);
     await files.remove(fileOf(row));
     const first = requestId === '' ? undefined : await tables.findRequest(owner, requestId);
     if (first !== undefined) return this.#uploadOf(first, parts);
     throw new ParleyError('QUOTA_EXCEEDED', 'there is no space left for files of this account', {
-      max: String(bytesMax),
+      max: String((await tables.ownBytesMax(owner)) ?? bytesMax),
     });
   }
 

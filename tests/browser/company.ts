@@ -15,9 +15,10 @@ export interface Person {
   page: Page;
 }
 
-/** Push services of tests are on this machine, and so are the pages to which they write links. */
+/** Push services and webhooks of tests are on this machine, and so are the pages to which they write links. */
 const SETTINGS = {
   PARLEY_PUSH_PRIVATE: 'on',
+  PARLEY_WEBHOOK_PRIVATE: 'on',
   PARLEY_CARDS_PRIVATE: 'on',
   PARLEY_FEATURES_OFF: '',
 };

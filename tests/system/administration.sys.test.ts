@@ -3,6 +3,7 @@ import { beforeEach, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
 import { Administration } from '../../services/identity/administration.ts';
 import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
+import { callerOf } from './identity-bench.ts';
 import { refused } from './refusal.ts';
 
 const ALL = { after: '', limit: 0 };
@@ -43,6 +44,49 @@ describe('the operator’s view of accounts, on PostgreSQL', function () {
     await refused(fixture.node.identity.refresh(tokens.refreshToken), 'SESSION_REVOKED');
     await logIn('ann', password);
     await refused(logIn('ann', PASSWORD), 'LOGIN_FAILED');
+  });
+
+  it('an account that the operator makes is signed in to by its password, and takes nobody’s name', async () => {
+    const wanted = { username: ' @Ann ', displayName: 'Ann Müller ', hasPassword: true };
+    const { username, password } = await administration.office.create(wanted);
+    assert.deepEqual(
+      [username, (await administration.user('ann')).displayName],
+      ['ann', 'Ann Müller'],
+    );
+    await logIn('ann', password);
+    await refused(administration.office.create(wanted), 'USERNAME_TAKEN');
+    await logIn('ann', password);
+    await refused(administration.office.create({ ...wanted, username: 'a b' }), 'BAD_TEXT');
+  });
+
+  it('“Mueller” finds Müller, for operators as for everybody', async () => {
+    const wanted = { username: 'ann', displayName: 'Ann Müller', hasPassword: false };
+    const { userId } = await administration.office.create(wanted);
+    const caller = callerOf((await fixture.signUp('bob')).tokens);
+    for (const search of ['Mueller', 'muller', 'MÜLLER', 'ann mue']) {
+      const { items } = await administration.listUsers({ ...ALL, search, disabledOnly: false });
+      const found = await fixture.node.identity.searchUsers(caller, { query: search });
+      const ids = [...items, ...found].map((user) => user.userId);
+      assert.deepEqual(ids, [userId, userId], search);
+    }
+  });
+
+  it('a quota is taken as people write sizes, and what may mean two things is refused', async () => {
+    const { userId } = (await fixture.signUp('ann')).tokens;
+    const { office } = administration;
+    for (const [size, bytes] of [
+      ['500MB', 5e8],
+      [' 1.5 gb ', 1.5e9],
+      ['1,5 G', 1.5e9],
+      ['2 GiB', 2 ** 31],
+      ['0', 0],
+      ['default', undefined],
+    ] as const) {
+      await office.setQuota(userId, size);
+      assert.equal((await office.fileUse(userId)).ownBytesMax, bytes, size);
+    }
+    for (const size of ['', '5', '-1 GB', '1,000 MB', 'much', '2000 TB'])
+      await refused(office.setQuota(userId, size), 'BAD_FIELD');
   });
 
   it('a password that is given is held to the same rules, and not repeated', async () => {

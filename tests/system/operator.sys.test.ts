@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { until } from './life-kit.ts';
+import { Sender } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -198,6 +199,44 @@ describe('the operator’s commands', function () {
     const again = await parley(['report', 'show', reportId]);
     assert.match(again.out, / read by .*\n.* closed by .*: warned him\n.* read by /);
     assert.match((await parley(['report', 'show', 'rpt_x'])).said, /no id of a report/);
+  });
+
+  it('an account is made for somebody, and the audit log knows it by its id alone', async () => {
+    const { out, said } = await parley(['user', 'create', 'Dora', '--name', 'Dora Pike']);
+    assert.equal(said, 'dora has an account with this password, shown this once.\n');
+    assert.equal((await post('login', { username: 'dora', password: out.trim() }))[0], 200);
+    assert.match((await parley(['user', 'create', 'dora'])).said, /\(USERNAME_TAKEN\)/);
+    const noted = async (): Promise<string> =>
+      (await parley(['audit', 'list', '--about', 'dora', '--act', 'admin.create-user'])).out;
+    await until(async () => /admin\.create-user/.test(await noted()), 'its entry');
+  });
+
+  it('one person gets another quota than everybody, which holds at once', async () => {
+    const [finn, gus] = [await Sender.signUp(server, 'finn'), await Sender.signUp(server, 'gus')];
+    const file = { mimeType: 'image/png', sizeBytes: 3e6 };
+    await finn.get('POST /v1/media', file);
+    const set = await parley(['user', 'quota', 'finn', '5', 'MB']);
+    assert.equal(set.out, '3 MB of 5 MB used (a quota of this account alone)\n', set.said);
+    const { body } = await finn.ask('POST /v1/media', file);
+    assert.equal(body['reason'], 'QUOTA_EXCEEDED');
+    assert.match(JSON.stringify(body), /"max":"5000000"/);
+    for (let i = 0; i < 2; i++) await gus.get('POST /v1/media', file);
+    const back = await parley(['user', 'quota', 'finn', 'default']);
+    assert.equal(back.out, '3 MB of 21.5 GB used (as for everybody)\n');
+    await finn.get('POST /v1/media', file);
+  });
+
+  it('groups are found by a part of their names, and one is shown with its members', async () => {
+    const [hal, ida] = [await Sender.signUp(server, 'hal'), await Sender.signUp(server, 'ida')];
+    const make = (name: string): Promise<Readonly<Record<string, unknown>>> =>
+      hal.get('POST /v1/conversations', { requestId: randomUUID(), name, members: [ida.userId] });
+    const id = String((await make('Night Watch'))['conversationId']);
+    await make('Galley');
+    const { out } = await parley(['group', 'list', 'watch']);
+    assert.match(out, new RegExp(`^GROUP .*\n${id} .* 2 +0 +Night Watch\n$`));
+    const shown = (await parley(['group', 'show', id])).out;
+    assert.match(shown, /\nowner +\S+ +hal\b/);
+    assert.match(shown, /\nmember +\S+ +ida\b/);
   });
 
   it('what was revoked before says so', async () => {

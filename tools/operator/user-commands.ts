@@ -3,7 +3,7 @@ import { Argument, Command } from 'commander';
 import type { GetSignInResponse } from '../../proto/gen/parley/admin/v1/sign_in_pb.ts';
 import { ask, listAll, listCommand, settingsOf, tell, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { counted, dayOf, minuteOf, momentOf, out, say, shown, table } from './output.ts';
+import { counted, dayOf, minuteOf, momentOf, out, say, shown, sizeOf, table } from './output.ts';
 import { passwordLine } from './password-line.ts';
 import { userErase, userErased } from './privacy-commands.ts';
 
@@ -13,6 +13,8 @@ export function userCommand(): Command {
   const user = new Command('user').description('accounts of people');
   user.addCommand(list());
   user.addCommand(show());
+  user.addCommand(create());
+  user.addCommand(quota());
   user.addCommand(resetPassword());
   user.addCommand(removeFactors());
   user.addCommand(disable());
@@ -89,6 +91,44 @@ function waysIn({
     ...(hasProvider ? ['the provider'] : []),
   ];
   return ways.join(', or ') || 'nothing yet';
+}
+
+function create(): Command {
+  const command = new Command('create')
+    .description('make an account for somebody, also where nobody may sign up')
+    .argument('<username>', '3 to 50 characters of a-z 0-9 . _ -')
+    .option('--name <name>', 'what others see', '');
+  return withJson(command).action(
+    async (username: string, options: JsonOption & { name: string }) => {
+      const request = { username, displayName: options.name };
+      const made = await ask(command, (admin) => admin.createUser(request));
+      tell(options, made, () => {
+        if (made.password === '')
+          return say(`${made.username} has an account, and signs in to it at the provider.`);
+        out(made.password);
+        say(`${made.username} has an account with this password, shown this once.`);
+      });
+    },
+  );
+}
+
+function quota(): Command {
+  const command = new Command('quota')
+    .description('how much room somebody’s files take and may take; with a size, change that')
+    .argument('<user>', USER)
+    .argument('[size...]', 'as in 500MB or 1.5 GB; default = PARLEY_MEDIA_USER_BYTES_MAX again');
+  return withJson(command).action(async (user: string, words: string[], options: JsonOption) => {
+    const size = words.join(' ');
+    const answer = await ask(command, (admin) =>
+      words.length === 0 ? admin.getQuota({ user }) : admin.setQuota({ user, size }),
+    );
+    tell(options, answer, () => {
+      const { usedBytes, bytesMax, own } = answer;
+      const whose = own ? 'a quota of this account alone' : 'as for everybody';
+      out(`${sizeOf(usedBytes)} of ${sizeOf(bytesMax)} used (${whose})`);
+      if (usedBytes >= bytesMax) say('No more files are taken. Those that are there stay.');
+    });
+  });
 }
 
 function resetPassword(): Command {

@@ -2,6 +2,7 @@
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type {
   AdministrationStore,
+  FileUse,
   InviteRecord,
   Page,
   UserPage,
@@ -14,7 +15,7 @@ import type { Database, Row, Statement } from './database.ts';
 import { namesIn, usernameKey } from './names-form.ts';
 import { tokenOf, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { listedSessionOf } from './pg-sessions.ts';
-import { searchText } from './pg-user-words.ts';
+import { hasInName } from './pg-user-words.ts';
 import { numberIn, oneOfIn, optionalTimeIn, textIn, timeIn, userIdIn, uuidOf } from './rows.ts';
 
 const COUNT: Statement = {
@@ -65,6 +66,23 @@ const SET_ROLE: Statement = {
   name: 'admin_user_role',
   text: `update users set role = $2, updated_at = $3, version = version + 1
     where user_id = $1 and role <> $2 returning user_id`,
+};
+
+const FILE_USE: Statement = {
+  name: 'admin_file_use',
+  text: `select kind, bytes_max,
+      (select coalesce(sum(size_bytes), 0)::bigint from media where uploader_id = $1) as used_bytes
+    from users left join media_quotas using (user_id) where user_id = $1`,
+  isRead: true,
+};
+const SET_QUOTA: Statement = {
+  name: 'admin_quota_set',
+  text: `insert into media_quotas (user_id, bytes_max) values ($1, $2)
+    on conflict (user_id) do update set bytes_max = excluded.bytes_max`,
+};
+const DROP_QUOTA: Statement = {
+  name: 'admin_quota_drop',
+  text: 'delete from media_quotas where user_id = $1',
 };
 
 /** Ids begin with their time: the newest sign-in has the highest. */
@@ -149,7 +167,7 @@ export class PgAdministration implements AdministrationStore {
       const rows = await this.#database.query(LIST_USERS, [behind, disabledOnly, USERS_READ]);
       for (const row of rows) {
         const user = userOf(row, this.#sealer);
-        if (searchText(user).includes(search)) found.push(user);
+        if (hasInName(user, search)) found.push(user);
         if (found.length === limit) return found;
       }
       if (rows.length < USERS_READ) return found;
@@ -169,6 +187,21 @@ export class PgAdministration implements AdministrationStore {
   async setRole(userId: UserId, role: UserRole, timeMs: number): Promise<boolean> {
     const values = [uuidOf('usr', userId), role, new Date(timeMs)];
     return (await this.#database.query(SET_ROLE, values)).length === 1;
+  }
+
+  async fileUse(userId: UserId): Promise<FileUse> {
+    const [row = {}] = await this.#database.query(FILE_USE, [uuidOf('usr', userId)]);
+    return {
+      usedBytes: numberIn(row, 'used_bytes'),
+      ownBytesMax: row['bytes_max'] === null ? undefined : numberIn(row, 'bytes_max'),
+      isGuest: row['kind'] === 'guest',
+    };
+  }
+
+  async setQuota(userId: UserId, bytesMax: number | undefined): Promise<void> {
+    const user = uuidOf('usr', userId);
+    if (bytesMax === undefined) await this.#database.query(DROP_QUOTA, [user]);
+    else await this.#database.query(SET_QUOTA, [user, bytesMax]);
   }
 
   async listSessions(

@@ -18,6 +18,7 @@ import { SIGN_IN } from './migrations/0012-sign-in.ts';
 import { PRIVACY } from './migrations/0013-privacy.ts';
 import { SETTINGS } from './migrations/0016-settings.ts';
 import { AUDIT_ACTS } from './migrations/0017-audit-acts.ts';
+import { QUOTAS } from './migrations/0018-quotas.ts';
 import { PgAccounts } from './pg-accounts.ts';
 import { PgAdministration } from './pg-administration.ts';
 import { PgBots } from './pg-bots.ts';
@@ -53,6 +54,7 @@ export const MIGRATIONS: readonly Migration[] = [
   PRIVACY,
   SETTINGS,
   AUDIT_ACTS,
+  QUOTAS,
 ];
 
 interface PgStoresOptions extends DatabaseOptions {

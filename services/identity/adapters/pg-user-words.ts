@@ -2,6 +2,7 @@
  * What a search finds users by: the parts of their names (core/search-words.ts), a row each, in byte
  * order, so that what begins with a word is a range of an index under every locale of the database.
  */
+import { withTwo } from '../../../core/message-words.ts';
 import { folded, nameParts, queryWords } from '../../../core/search-words.ts';
 import type { Value } from './database.ts';
 
@@ -56,6 +57,14 @@ export function searchValues(query: string, limit: number): readonly Value[] {
 
 export function searchText(names: Names): string {
   return `${names.username} ${folded(names.displayName).trim()}`.trim();
+}
+
+/** Whether a folded text is any part of the names, as operators search: `uller` and `ueller` are of `Müller`. */
+export function hasInName(names: Names, search: string): boolean {
+  if (searchText(names).includes(search)) return true;
+  const written = names.displayName.toLowerCase().normalize('NFC');
+  const other = withTwo(written);
+  return other !== written && folded(other).includes(search);
 }
 
 export function searchWords(names: Names): string[] {

@@ -86,7 +86,7 @@ export interface WantedWords {
   readonly stems: readonly string[];
 }
 
-function withTwo(written: string): string {
+export function withTwo(written: string): string {
   return written.replace(HAS_AS_TWO, (letter) => AS_TWO[letter] ?? letter);
 }
 

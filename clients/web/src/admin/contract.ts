@@ -10,6 +10,17 @@ export interface OperatedUser {
   readonly role?: string;
 }
 
+export interface MadeUser {
+  readonly username: string;
+  readonly password?: string;
+}
+
+export interface Quota {
+  readonly usedBytes?: number;
+  readonly bytesMax?: number;
+  readonly own?: boolean;
+}
+
 export interface ServerStatus {
   readonly notReady?: readonly string[];
   readonly version?: string;

@@ -4,11 +4,13 @@ import { Flag } from '../art/flag.tsx';
 import { useTimes } from '../chat/use-times.tsx';
 import { words } from '../words/words.ts';
 import type { OperatedSession, OperatedUser } from './contract.ts';
+import { NewPerson } from './new-person.tsx';
 import { useAnswer, useList, useOperator } from './operator.ts';
 import { Act, Facts, Once, Part, Rows, Switch, Trouble } from './parts.tsx';
 import { nameOf, PersonRow } from './person-row.tsx';
 import { linkTo, replacePlace, usePlace } from './place.ts';
 import { QueryEntry } from './query-entry.tsx';
+import { QuotaOf } from './quota.tsx';
 import { say } from './say.ts';
 
 export function People(): ReactNode {
@@ -26,6 +28,7 @@ function AllPeople(): ReactNode {
   });
   return (
     <>
+      <NewPerson changed={list.again} />
       <QueryEntry page="people" name="search" label={say.findPerson} />
       <Switch
         label={say.onlyDisabled}
@@ -72,6 +75,7 @@ function OnePerson({ named }: { named: string }): ReactNode {
       />
       <PersonActs user={user} changed={again} />
       <Sessions user={user} />
+      <QuotaOf user={user} />
     </>
   );
 }

@@ -78,6 +78,17 @@ export const enAdmin = {
   askMakeAdmin: 'Let this person operate the server?',
   askMakeAdminMore: 'They can do everything that you see here, also to you.',
   dropAdmin: 'No longer admin',
+  newAccount: 'New account',
+  newUsername: 'Username',
+  newName: 'Name that others see',
+  makeAccount: 'Make the account',
+  passwordOf: (username: string) => `The password of ${username}, shown this once`,
+  signsInThere: (username: string) =>
+    `${username} has an account, and signs in to it at the provider.`,
+  files: 'Files',
+  quota: 'Another quota',
+  quotaFacts: (used: string, max: string, isOwn: boolean) =>
+    `${used} of ${max} used, ${isOwn ? 'a quota of this account alone' : 'as for everybody'}`,
   whatWasDone: 'What was done',
   copy: 'Copy',
   cancel: 'Cancel',

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import type { Administration } from '../../services/identity/administration.ts';
+import type { Config } from '../config-table.ts';
+import { peopleHandlers } from './people-service.ts';
+import type { SettingsServiceParts } from './settings-service.ts';
+
+const ANN = { username: 'ann', displayName: '' };
+
+describe('an account that the operator makes', () => {
+  /** Whether it gets a password. */
+  async function made(config: Pick<Config, 'passwords' | 'oidcLink'>): Promise<unknown> {
+    let hasPassword: unknown;
+    const create = async (wanted: { hasPassword: boolean }): Promise<object> => {
+      ({ hasPassword } = wanted);
+      return {};
+    };
+    await peopleHandlers({
+      administration: async () => ({ office: { create } }) as unknown as Administration,
+      settings: { live: { config } } as SettingsServiceParts,
+    }).createUser(ANN);
+    return hasPassword;
+  }
+
+  it('has no password where passwords are off, and is refused if the provider does not lead to it either', async () => {
+    assert.equal(await made({ passwords: 'on', oidcLink: 'off' }), true);
+    assert.equal(await made({ passwords: 'off', oidcLink: 'username' }), false);
+    await assert.rejects(made({ passwords: 'off', oidcLink: 'email' }), {
+      reason: 'FEATURE_DISABLED',
+      message: /PARLEY_OIDC_LINK/,
+    });
+  });
+});

@@ -1,0 +1,45 @@
+/** What admin.v1 answers about accounts that the operator makes, and about quotas. */
+import { ParleyError } from '../../core/errors.ts';
+import type { Administration } from '../../services/identity/administration.ts';
+import { usualBytesMax } from '../../services/media/quota.ts';
+import type { AdminHandlers } from './admin-calls.ts';
+import type { SettingsServiceParts } from './settings-service.ts';
+
+interface PeopleServiceParts {
+  readonly administration: () => Promise<Administration>;
+  readonly settings: SettingsServiceParts;
+}
+
+export function peopleHandlers({
+  administration,
+  settings,
+}: PeopleServiceParts): Pick<AdminHandlers, 'createUser' | 'getQuota' | 'setQuota'> {
+  const getQuota: AdminHandlers['getQuota'] = async ({ user }) => {
+    const accounts = await administration();
+    const { userId } = await accounts.user(user);
+    const { usedBytes, ownBytesMax, isGuest } = await accounts.office.fileUse(userId);
+    // Without a running server, nobody has read yet what was set while one ran.
+    await settings.look();
+    const bytesMax = ownBytesMax ?? usualBytesMax(settings.live.config, isGuest);
+    return { usedBytes, bytesMax, own: ownBytesMax !== undefined };
+  };
+  return {
+    createUser: async (request) => {
+      const { passwords, oidcLink } = settings.live.config;
+      if (passwords === 'off' && oidcLink !== 'username')
+        throw new ParleyError(
+          'FEATURE_DISABLED',
+          'nobody could sign in to such an account: passwords are off here, and PARLEY_OIDC_LINK is not "username". Invite the person instead',
+          { feature: 'passwords' },
+        );
+      const { office } = await administration();
+      return office.create({ ...request, hasPassword: passwords === 'on' });
+    },
+    getQuota,
+    setQuota: async ({ user, size }) => {
+      const accounts = await administration();
+      await accounts.office.setQuota((await accounts.user(user)).userId, size);
+      return getQuota({ user });
+    },
+  };
+}
