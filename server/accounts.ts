@@ -62,7 +62,7 @@ const MAINTAIN_PERIOD_MS = 3_600_000;
 const MAILS_MAX = 50;
 /** A mail server that says nothing does not hold up a stop. */
 const MAILS_STOP_MS = 500;
-/** While some node is of a version before, or cannot be asked. */
+/** While some node is of a version before, holds the upgrade, or cannot be asked. */
 const NODES_ASKED_MS = 5_000;
 
 export async function startAccounts(options: AccountsOptions): Promise<Accounts> {
@@ -93,8 +93,11 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     const opened = stores;
     await opened.start();
     options.audit.use(opened.audit);
-    if (config.clusterNodes.length === 0) await opened.beginSealing();
-    tasks.run('catching up on old accounts', () => catchUp(opened, options, stopping.signal));
+    const isSealed = config.clusterNodes.length === 0 && (await options.areNodesUpgraded());
+    if (isSealed) await opened.beginSealing();
+    tasks.run('catching up on old accounts', () =>
+      catchUp(opened, { ...options, isSealed }, stopping.signal),
+    );
     passwords = passwordThreads(config, Math.max(1, Math.floor(availableParallelism() / 2)));
     const mailer = await mailerOf(config, log);
     const identity = await Identity.open({
@@ -128,10 +131,10 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
 /** What an update leaves to do on accounts of before, beside the service. */
 async function catchUp(
   stores: PgStores,
-  { config, log, areNodesUpgraded }: AccountsOptions,
+  { isSealed, log, areNodesUpgraded }: AccountsOptions & { readonly isSealed: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  if (config.clusterNodes.length > 0) {
+  if (!isSealed) {
     await stores.catchUp(signal);
     while (!signal.aborted && !(await areNodesUpgraded()))
       await sleep(NODES_ASKED_MS, undefined, { signal, ref: false }).catch(() => undefined);

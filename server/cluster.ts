@@ -3,11 +3,15 @@
  * at the first start, and kept beside the data, the key sealed under the key-encryption key. The logs' own
  * first entries hold the same.
  *
- *   JSON {version, clusterId, epoch, shards, sealed, recovered?}: ids are hex, `sealed` the wrapped hash key in
+ *   JSON {version: 2, level, clusterId, epoch, shards, hashKey, recovered?}: ids are hex, `hashKey` is wrapped and in
  *   base64, `recovered` true once `parley recover` has begun a new epoch
+ *
+ * Version 1 is that of the first feature level: it has no `level`, and calls the key `sealed`. Servers that know only
+ * that version look at neither number. They miss `sealed` in version 2, and so leave alone what they would misread.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
 import type { Clock, Random } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { hex } from '../core/bytes.ts';
@@ -18,7 +22,7 @@ import { writeWhole } from './whole-file.ts';
 
 export const CLUSTER_FILE = 'cluster.json';
 const RECOVERING_FILE = 'recovering';
-const VERSION = 1;
+const VERSION = 2;
 const HASH_KEY_BYTES = 32;
 
 export interface Cluster {
@@ -30,6 +34,8 @@ export interface Cluster {
   readonly shards: number;
   /** The epoch is not the cluster's first: nodes with data of an older one belong to it no more. */
   readonly isRecovered: boolean;
+  /** The highest feature level that this node takes part in. A server that does not know it refuses the data. */
+  readonly level: number;
 }
 
 interface ClusterParts {
@@ -63,10 +69,17 @@ export function openCluster(parts: ClusterParts): Cluster {
     hashKey: parts.random.bytes(HASH_KEY_BYTES),
     shards: parts.shards,
     isRecovered: false,
+    level: FEATURE_LEVEL_MAX,
   };
   // Several containers may start on a new directory at once: all take the cluster file that was written
   // first.
   return create(path, cluster, parts.wrap) ? cluster : read(path, parts.wrap);
+}
+
+/** From now on servers that do not know the level refuse this data directory. Durable when it returns. */
+export function keepLevel(dataDir: string, cluster: Cluster, wrap: SecretWrap): void {
+  if (readCluster(dataDir, wrap).level < cluster.level)
+    writeWhole(join(dataDir, CLUSTER_FILE), textOf(cluster, wrap));
 }
 
 /** What nodes compare before they talk to each other. */
@@ -104,17 +117,17 @@ function read(path: string, wrap: SecretWrap): Cluster {
   } catch (cause) {
     throw damaged(cause);
   }
+  if (typeof file !== 'object' || file === null) throw damaged();
+  const fields: Readonly<Record<string, unknown>> = { ...file };
+  const { version, level = FEATURE_LEVEL.first, clusterId, epoch, shards } = fields;
+  const sealed = fields['hashKey'] ?? fields['sealed'];
+  if (Number(version) > VERSION || Number(level) > FEATURE_LEVEL_MAX)
+    throw new ParleyError(
+      'CORRUPT_ENTRY',
+      `${path} was written by a newer version of Parley, whose data this one cannot read; start that version again, or restore a backup from before the upgrade`,
+    );
   if (
-    typeof file !== 'object' ||
-    file === null ||
-    !('clusterId' in file) ||
-    !('epoch' in file) ||
-    !('shards' in file) ||
-    !('sealed' in file)
-  )
-    throw damaged();
-  const { clusterId, epoch, shards, sealed } = file;
-  if (
+    typeof level !== 'number' ||
     typeof clusterId !== 'string' ||
     typeof epoch !== 'number' ||
     typeof shards !== 'number' ||
@@ -127,7 +140,8 @@ function read(path: string, wrap: SecretWrap): Cluster {
     epoch,
     hashKey: unwrapped(path, sealed, wrap),
     shards,
-    isRecovered: 'recovered' in file && file.recovered === true,
+    isRecovered: fields['recovered'] === true,
+    level,
   };
 }
 
@@ -150,8 +164,11 @@ function create(path: string, cluster: Cluster, wrap: SecretWrap): boolean {
 
 function textOf(cluster: Cluster, wrap: SecretWrap): string {
   const sealed = Buffer.from(wrap.wrap(cluster.hashKey)).toString('base64');
-  const { epoch, shards, isRecovered } = cluster;
+  const { epoch, shards, isRecovered, level } = cluster;
   const clusterId = hex(cluster.clusterId);
-  const known = { version: VERSION, clusterId, epoch, shards, sealed };
+  const known =
+    level === FEATURE_LEVEL.first
+      ? { version: 1, clusterId, epoch, shards, sealed }
+      : { version: VERSION, level, clusterId, epoch, shards, hashKey: sealed };
   return `${JSON.stringify(isRecovered ? { ...known, recovered: true } : known)}\n`;
 }

@@ -57,6 +57,7 @@ export interface Config
   readonly postgresUrl: Secret;
   readonly postgresPoolMax: number;
   readonly projections: 'off' | 'on';
+  readonly upgrade: 'finish' | 'hold';
   readonly logLevel: LogLevel;
   readonly drainDeadlineMs: number;
   readonly shards: number;
@@ -249,6 +250,10 @@ export const CONFIG_TABLE: ConfigTable = {
     'Whether conversations, members and messages are copied into tables of the accounts’ PostgreSQL, in the schema `parley_tables`. Messages are encrypted in the data directory; in these tables whoever reads the database can read them.',
   ),
   ...BACKUP_SETTINGS,
+  upgrade: choice(
+    ['finish', 'hold'],
+    'What a new version does with the data of an older one. `hold` keeps the way back open: nothing is stored that the older one cannot read, and features that need it are refused. After one start with `finish` older versions refuse the data ([UPGRADE.md](UPGRADE.md)).',
+  ),
   logLevel: choice(
     ['info', 'trace', 'debug', 'warn', 'error', 'fatal', 'silent'],
     'Least severe log line that is written. Lines never hold contents, tokens or passwords.',

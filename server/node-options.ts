@@ -1,7 +1,6 @@
 /** What the threads of a node are handed when they start, made of the configuration and the cluster. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
 import { KEPT_LOG_BYTES, LAN_TICKS } from '../broker/runtime/store-options.ts';
 import type { Revocation, VerificationKeys } from '../services/identity/contract.ts';
 import type { KeyEncryptionKey } from '../storage-engine/key-file.ts';
@@ -49,6 +48,7 @@ export function storeOptions({
     keyFile,
     logLevel: config.logLevel,
     stateCacheBytes: config.stateCacheBytes,
+    upgrade: config.upgrade,
     settings: {
       clusterId: cluster.clusterId,
       epoch: cluster.epoch,
@@ -56,7 +56,7 @@ export function storeOptions({
       membersMax: config.groupMembersMax,
       editWindowMs: config.editWindowMs,
       editsMax: EDITS_MAX,
-      featureLevel: FEATURE_LEVEL_MAX,
+      featureLevel: cluster.level,
     },
     limits: {
       shards: cluster.shards,
@@ -100,7 +100,7 @@ export function gatewayOptions({
     epoch: cluster.epoch,
     shardCount: cluster.shards,
     hashKey: cluster.hashKey,
-    featureLevel: FEATURE_LEVEL_MAX,
+    featureLevel: cluster.level,
     features: offeredFeatures(config),
     judgesMessages: config.sendHookUrl !== '',
     files: secret === undefined ? undefined : directorySlice(config, secret),

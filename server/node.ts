@@ -30,7 +30,7 @@ import { answerCall, callsVia } from './admin/admin-calls.ts';
 import { ClusterService } from './admin/cluster-service.ts';
 import { listing } from './admin/settings-service.ts';
 import type { NodeState } from './admin/server-status.ts';
-import { openCluster, type Cluster } from './cluster.ts';
+import { keepLevel, openCluster, type Cluster } from './cluster.ts';
 import { ClusterLinks } from './cluster-links.ts';
 import { hasRole, type ConfigOrigins } from './config.ts';
 import type { Config } from './config-table.ts';
@@ -56,6 +56,7 @@ import type { GatewayCalls, GatewayThreadOptions, MainCalls } from './threads/ga
 import type { StoreCalls } from './threads/store-thread.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
 import { startStore } from './threads/start-store.ts';
+import { withLevel } from './upgrade.ts';
 import { checkUsedParts, recordUsedParts } from './used-parts.ts';
 import { addressesOf, type Addresses } from './web-socket-url.ts';
 import { Workers } from './workers.ts';
@@ -175,15 +176,10 @@ export class ParleyNode {
     keepNodeNumber(data.path, config.nodeId);
     const links = this.#startLinks(keyFile);
     await links?.find();
-    const cluster = openCluster({
-      dataDir: data.path,
-      isNew: data.isNew,
-      shards: config.shards,
-      wrap,
-      clock: REAL_CLOCK,
-      random: REAL_RANDOM,
-    });
-    this.#cluster = cluster;
+    const place = { dataDir: data.path, isNew: data.isNew, shards: config.shards };
+    const stored = openCluster({ ...place, wrap, clock: REAL_CLOCK, random: REAL_RANDOM });
+    const cluster = withLevel(stored, config.upgrade, log);
+    this.#cluster = stored;
     checkUsedParts(data.path);
     await links?.belong(cluster);
     if (hasRole(config, 'broker') && cluster.shards !== config.shards)
@@ -195,6 +191,8 @@ export class ParleyNode {
     const store = hasRole(config, 'broker') ? this.#spawnStore(keyFile, cluster) : undefined;
     await store?.open();
     data.claim();
+    keepLevel(data.path, cluster, wrap);
+    this.#cluster = cluster;
     this.#admin = new AdminHouse({
       ...this.#parts,
       cluster: this.#operated,

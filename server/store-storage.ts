@@ -1,5 +1,6 @@
 /** The files of one store, as its thread opens them and `parley recover` does. */
 import type { StoreStorage } from '../broker/runtime/store-options.ts';
+import { ParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
 import type { WalRecovery } from '../storage-engine/contract.ts';
 import type { KeyEncryptionKey } from '../storage-engine/key-file.ts';
@@ -21,11 +22,13 @@ interface StorePlace {
   readonly directory: string;
   readonly keyFile: KeyEncryptionKey;
   readonly stateCacheBytes: number;
+  readonly upgrade: 'finish' | 'hold';
   readonly log: Logger;
 }
 
 /** Nothing is opened yet. */
-export function storeFiles({ directory, keyFile, stateCacheBytes, log }: StorePlace): StoreFiles {
+export function storeFiles(place: StorePlace): StoreFiles {
+  const { directory, keyFile, stateCacheBytes, upgrade, log } = place;
   const disk = new NodeDisk(directory);
   const keys = new KeyRing(disk, keyFile, REAL_RANDOM);
   const state = new RocksStateStore({
@@ -38,11 +41,17 @@ export function storeFiles({ directory, keyFile, stateCacheBytes, log }: StorePl
       return keys.create('state', REAL_CLOCK.nowMs());
     },
     cacheBytes: stateCacheBytes,
-    onTakeOver: () =>
+    onTakeOver: () => {
+      if (upgrade === 'hold')
+        throw new ParleyError(
+          'BAD_FIELD',
+          'this upgrade cannot be held: the state store has to be converted, and the version before does not open it then; copy the data directory as your way back, and start with PARLEY_UPGRADE=finish',
+        );
       log.warn(
         'the state store was written by an older version: it is copied, every value is read, then the old files go; an older server will not open it any more',
         { file: `${directory}/state` },
-      ),
+      );
+    },
   });
   return {
     state,

@@ -87,7 +87,7 @@ export interface StoreOptions {
    * their state: it may have done so before.
    */
   readonly isJoining: boolean;
-  /** What the log of a new shard begins with. */
+  /** What the log of a new shard begins with. No shard that lies here rises above its feature level. */
   readonly settings: ShardSettings;
   /** Wraps the log of each shard. The simulator puts faulty logs in its place. */
   readonly shardLog?: (log: ShardLog) => ShardLog;

@@ -92,6 +92,6 @@ export async function level(
   const { raw } = nameOf(request.conversationId, caller);
   const index = await reads.readIndex(reads.shardOf(raw));
   if (reads.featureLevel(raw) < request.level)
-    throw new ParleyError('FEATURE_DISABLED', 'nodes of an older version take part: update them');
+    throw new ParleyError('FEATURE_DISABLED', 'the upgrade of this server is not finished');
   return { response: {}, index };
 }

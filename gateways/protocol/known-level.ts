@@ -30,7 +30,7 @@ export function* mustBeKnown(
     // A leader of an older version does not know the question.
     const isOld = error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED';
     throw isOld
-      ? new ParleyError('FEATURE_DISABLED', 'nodes of an older version take part: update them')
+      ? new ParleyError('FEATURE_DISABLED', 'the upgrade of this server is not finished')
       : error;
   }
 }

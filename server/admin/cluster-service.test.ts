@@ -23,7 +23,10 @@ function service(
   answer: Uint8Array | ParleyError,
   isAlone = false,
   more: Partial<Config> = {},
+  level: number = FEATURE_LEVEL_MAX,
 ): ClusterService {
+  const id = new Uint8Array(16);
+  const cluster = { clusterId: id, hashKey: id, epoch: 1, shards: 1, isRecovered: false, level };
   const clusterNodes = isAlone ? [] : ['1=127.0.0.1:1', '2=127.0.0.1:2'];
   const store: ReturnType<ClusterServiceParts['store']> = {
     report: () => Promise.resolve({ shards: [], lacking: 0, silentMs: 0 }),
@@ -33,7 +36,7 @@ function service(
   };
   return new ClusterService({
     config: { ...defaultConfig({ dataDir: '/nowhere' }), clusterNodes, ...more },
-    cluster: () => undefined,
+    cluster: () => cluster,
     state: () =>
       Promise.resolve({ notReady: [], connections: 0, addresses: { url: 'http://10.0.0.1:8080' } }),
     identity: () => undefined,
@@ -106,6 +109,15 @@ describe('what an operator asks of a cluster', () => {
     const asked = [levelOf(FEATURE_LEVEL_MAX), levelOf(FEATURE_LEVEL_MAX - 1), old];
     const known = asked.map((answer) => service(answer).allKnow(FEATURE_LEVEL_MAX));
     assert.deepEqual(await Promise.all(known), [true, false, false]);
+  });
+
+  it('a node that holds an upgrade keeps a new form back, also when it is alone', async () => {
+    const other = codecOf(FeatureLevelSchema).encode({ level: FEATURE_LEVEL_MAX });
+    for (const isAlone of [false, true]) {
+      const held = service(other, isAlone, {}, FEATURE_LEVEL_MAX - 1);
+      assert.deepEqual(await held.getFeatureLevel({}), { level: FEATURE_LEVEL_MAX - 1 });
+      assert.equal(await held.allKnow(FEATURE_LEVEL_MAX), false);
+    }
   });
 
   it('clients are told of no address that its operator has not named', async () => {

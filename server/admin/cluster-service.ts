@@ -20,7 +20,7 @@ import type {
 } from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Trouble } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
-import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { identityOf, type Cluster } from '../cluster.ts';
 import { brokerNodes, clusterAddresses, hasRole, toldRoles } from '../config.ts';
 import type { LiveConnection } from '../live-people.ts';
@@ -163,12 +163,13 @@ export class ClusterService implements ClusterHandlers {
   };
 
   readonly getFeatureLevel: ClusterHandlers['getFeatureLevel'] = () =>
-    Promise.resolve({ level: FEATURE_LEVEL_MAX });
+    Promise.resolve({ level: this.#parts.cluster()?.level ?? FEATURE_LEVEL.first });
 
-  /** Whether every node of the cluster answers, and knows this feature level. */
+  /** Whether every node of the cluster answers, and takes part in this feature level. */
   async allKnow(level: number): Promise<boolean> {
-    const nodes = [...clusterAddresses(this.#parts.config).keys()];
-    const known = nodes.map((node) =>
+    const { config } = this.#parts;
+    const nodes = new Set([config.nodeId, ...clusterAddresses(config).keys()]);
+    const known = [...nodes].map((node) =>
       this.#callsOf(node)
         .getFeatureLevel({})
         .then(

@@ -34,6 +34,7 @@ import { createLogger, type LogLevel } from '../log.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../real-time.ts';
 import { callsTo, serveCalls, transferred } from '../rpc.ts';
 import { storeFiles } from '../store-storage.ts';
+import { threadTime } from '../thread-time.ts';
 import { portOf } from './port.ts';
 import type { SyncThreadOptions } from './sync-thread.ts';
 import { uncountedChunks } from './uncounted-chunks.ts';
@@ -49,6 +50,7 @@ export interface StoreThreadOptions {
   readonly limits: StoreLimits;
   readonly wal: WalOptions;
   readonly stateCacheBytes: number;
+  readonly upgrade: 'finish' | 'hold';
   readonly logLevel: LogLevel;
   /** The number of this node, and those of all nodes that hold a replica of each shard. */
   readonly node: number;
@@ -205,7 +207,7 @@ class StoreThread implements StoreCalls {
   }
 
   metrics(): Promise<readonly MetricSample[]> {
-    return Promise.resolve(this.#store?.metrics() ?? []);
+    return Promise.resolve([...(this.#store?.metrics() ?? []), ...threadTime('store')]);
   }
 
   /** The store reads both whenever it needs them. */

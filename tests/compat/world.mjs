@@ -115,14 +115,14 @@ async function fill() {
     );
   const [ana, bo, cy] = people;
   await call('PATCH', '/v1/users/me', ana.accessToken, { statusText: 'on the water' });
-  const say = (person, to, body) =>
+  const send = (person, to, body) =>
     call('POST', `/v1/conversations/${to}/messages`, person.accessToken, {
       clientMessageId: crypto.randomUUID(),
       body: { message: { text: { body } } },
     });
-  const direct = (await say(ana, `direct:${bo.userId}`, 'first')).conversationId;
+  const direct = (await send(ana, `direct:${bo.userId}`, 'first')).conversationId;
   for (let i = 2; i <= 180; i++)
-    await say(i % 3 ? ana : bo, direct, `line ${i} ${'x'.repeat((i * 37) % 900)}`);
+    await send(i % 3 ? ana : bo, direct, `line ${i} ${'x'.repeat((i * 37) % 900)}`);
   const group = (
     await call('POST', '/v1/conversations', ana.accessToken, {
       requestId: crypto.randomUUID(),
@@ -130,7 +130,7 @@ async function fill() {
       members: [bo.userId, cy.userId],
     })
   ).conversationId;
-  for (let i = 1; i <= 90; i++) await say(people[i % 3], group, `group ${i}`);
+  for (let i = 1; i <= 90; i++) await send(people[i % 3], group, `group ${i}`);
   await call('PATCH', `/v1/conversations/${direct}/messages/5`, ana.accessToken, {
     message: { text: { body: 'line 5, put right' } },
   });

@@ -11,7 +11,6 @@ import type { Logger } from '../../../core/observe.ts';
 import { RECORD, type RecordHeader } from '../../../core/record.ts';
 import { appendBytes, encodeMessage, writeAppend } from '../../consensus/message-codec.ts';
 import type { Message } from '../../consensus/message.ts';
-import { FEATURE_LEVEL_MAX } from '../../conversation/features.ts';
 import type { PlacesRecord } from './members.ts';
 import { PeerRequests } from './peer-requests.ts';
 import type { SpansRecord } from './state-comparison.ts';
@@ -78,10 +77,10 @@ export class PeerLinks {
     this.#to(peer, 'raft').write(header, payload);
   }
 
-  /** Tells what time it is here, and what this version knows. */
-  time(peer: ReplicaId, wallMs: number): void {
+  /** Tells what time it is here, and up to which feature level this store takes part. */
+  time(peer: ReplicaId, wallMs: number, level: number): void {
     const { replica: handle } = this.#options;
-    const header = { kind: RECORD.clock, handle, position: wallMs, extra: FEATURE_LEVEL_MAX };
+    const header = { kind: RECORD.clock, handle, position: wallMs, extra: level };
     this.#to(peer, 'raft').write(header, NOTHING);
   }
 

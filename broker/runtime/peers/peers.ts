@@ -21,7 +21,7 @@ import {
 import { LEADERS_FLAG } from '../../../core/record-flags.ts';
 import type { Tasks } from '../../../core/tasks.ts';
 import type { Message } from '../../consensus/message.ts';
-import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../../conversation/features.ts';
+import { FEATURE_LEVEL } from '../../conversation/features.ts';
 import type { Places } from '../../placement/replica-places.ts';
 import type { PlainAnswerer } from '../commands/answers.ts';
 import { CommandArena } from '../commands/command-arena.ts';
@@ -204,9 +204,10 @@ export class Peers {
   }
 
   #compareClocks(): void {
-    const { replica, nodes, clock } = this.#options;
+    const { replica, nodes, clock, settings } = this.#options;
     if (nodes.length === 1) return;
-    for (const peer of nodes) if (peer !== replica) this.#links.time(peer, clock.nowMs());
+    for (const peer of nodes)
+      if (peer !== replica) this.#links.time(peer, clock.nowMs(), settings.featureLevel);
     this.#clocks.look();
     this.#wishes.isClockOff = this.#clocks.isOff;
     this.#stamps?.agreed(this.#clocks.isRight);
@@ -314,7 +315,7 @@ export class Peers {
   levelOf(replicas: readonly ReplicaId[]): number {
     const others = replicas.filter((one) => one !== this.#options.replica);
     const levels = others.map((one) => this.#levels.get(one) ?? 0);
-    return Math.max(FEATURE_LEVEL.first, Math.min(FEATURE_LEVEL_MAX, ...levels));
+    return Math.max(FEATURE_LEVEL.first, Math.min(this.#options.settings.featureLevel, ...levels));
   }
 
   /** Has the store that leads these shards wait until their couriers have nothing for the user. */

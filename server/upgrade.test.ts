@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'mocha';
+import { FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
+import { keepLevel, openCluster, readCluster, renewCluster } from './cluster.ts';
+import type { SecretWrap } from './key-wrap.ts';
+import { createLogger } from './log.ts';
+import { REAL_CLOCK, REAL_RANDOM } from './real-time.ts';
+import { withLevel } from './upgrade.ts';
+
+const ID = '00'.repeat(16);
+const BEFORE = `{"version":1,"clusterId":"${ID}","epoch":5,"shards":2,"sealed":"AQI="}\n`;
+const FINISHED = `{"version":2,"level":${FEATURE_LEVEL_MAX},"clusterId":"${ID}","epoch":5,"shards":2,"hashKey":"AQI="}\n`;
+
+describe('the feature level of a data directory', () => {
+  const wrap: SecretWrap = { wrap: (bytes) => bytes, unwrap: (bytes) => bytes };
+  let dataDir = '';
+  beforeEach(() => {
+    dataDir = mkdtempSync(join(tmpdir(), 'parley-level-'));
+  });
+  afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
+
+  const put = (text: string): void => writeFileSync(join(dataDir, 'cluster.json'), text);
+  const file = (): string => readFileSync(join(dataDir, 'cluster.json'), 'utf8');
+
+  function start(upgrade: 'finish' | 'hold'): number {
+    const parts = { dataDir, isNew: true, shards: 2, wrap, clock: REAL_CLOCK, random: REAL_RANDOM };
+    const cluster = withLevel(openCluster(parts), upgrade, createLogger('silent', 'test'));
+    keepLevel(dataDir, cluster, wrap);
+    return cluster.level;
+  }
+
+  it('stays while the upgrade is held, rises when it is finished, and never falls', () => {
+    put(BEFORE);
+    assert.deepEqual([start('hold'), file()], [1, BEFORE]);
+    assert.deepEqual([start('finish'), file()], [FEATURE_LEVEL_MAX, FINISHED]);
+    assert.deepEqual([start('hold'), file()], [FEATURE_LEVEL_MAX, FINISHED]);
+  });
+
+  it('a new one has nothing to hold', () => {
+    assert.equal(start('hold'), FEATURE_LEVEL_MAX);
+  });
+
+  it('a recovery finishes no upgrade', async () => {
+    put(BEFORE);
+    const cluster = readCluster(dataDir, wrap);
+    await renewCluster({ dataDir, cluster, wrap }, async (begins) => begins());
+    assert.equal(file(), BEFORE.replace('}', ',"recovered":true}'));
+  });
+
+  it('what a newer version has finished is refused with the cause', () => {
+    const higher = FINISHED.replace(/"level":\d+/, `"level":${FEATURE_LEVEL_MAX + 1}`);
+    for (const text of [higher, '{"version":3}']) {
+      put(text);
+      assert.throws(
+        () => start('finish'),
+        /written by a newer version of Parley.*start that version/,
+      );
+      assert.equal(file(), text);
+    }
+  });
+});

@@ -1,0 +1,141 @@
+/** Three nodes go to this version and back, one after the other, while people write, as docs/UPGRADE.md says. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'mocha';
+import { makeUsers } from '../../bench/accounts.ts';
+import { metricOf } from '../../bench/fleet.ts';
+import { freePort } from '../../core/testing/free-port.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
+import { REAL_RANDOM } from '../../server/real-time.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { pause, until } from '../system/life-kit.ts';
+import { beginLoad, seeded, type Load } from '../system/nemesis-run.ts';
+import { ServerUnderTest } from '../system/server-under-test.ts';
+import {
+  EVERY_MS,
+  HOLD,
+  WAIT_MS,
+  goesOn,
+  judge,
+  reaction,
+  refuses,
+  settings,
+  startAs,
+  world,
+} from './upgrade-kit.ts';
+import { THIS_VERSION, firstCluster, type Version } from './versions.ts';
+
+const SHARDS = 4;
+const ENTRIES_UNDER_WAY = 50;
+/** Nodes ask each other every five seconds whether names may be sealed. */
+const ASKED_AGAIN_MS = 7000;
+
+describe('an upgrade of three nodes under load', () => {
+  const nodes: ServerUnderTest[] = [];
+  const serving = new Set<ServerUnderTest>();
+  const random = seeded(21);
+  /** A balancer: each connection goes to any node that serves. */
+  const door = {
+    get url(): string {
+      return [...serving][Math.floor(random() * serving.size)]?.url ?? '';
+    },
+  };
+  let root = '';
+  let postgres: EmbeddedPostgres | undefined;
+  let running: Load | undefined;
+
+  after(async () => {
+    await running?.stop();
+    await Promise.all(nodes.map((node) => node.remove()));
+    await postgres?.stop();
+    rmSync(root, { recursive: true, force: true });
+  });
+
+  async function found(version: Version): Promise<void> {
+    root = mkdtempSync(join(tmpdir(), 'parley-upgrade-'));
+    postgres = new EmbeddedPostgres({ dataDir: root });
+    const addresses: string[] = [];
+    for (const node of [1, 2, 3]) addresses.push(`${node}=127.0.0.1:${await freePort()}`);
+    const env = {
+      ...settings(),
+      PARLEY_SHARDS: String(SHARDS),
+      PARLEY_POSTGRES_URL: postgresUrlOf(await postgres.start()),
+      PARLEY_KEY_FILE: join(root, 'key'),
+      PARLEY_CLUSTER_NODES: addresses.join(','),
+    };
+    openKeyFile(env.PARLEY_KEY_FILE, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    for (const node of [1, 2, 3]) {
+      const own = { PARLEY_NODE_ID: String(node), PARLEY_HTTP_PORT: String(await freePort()) };
+      nodes.push(new ServerUnderTest({ env: { ...env, ...own } }));
+    }
+    await Promise.all(nodes.map((node) => startAs(node, version)));
+    for (const node of nodes) serving.add(node);
+    await level();
+  }
+
+  /** Every shard has a leader, and no node lacks more than what is under way. */
+  function level(): Promise<void> {
+    const overAll = async (name: string): Promise<number> => {
+      const each = await Promise.all(nodes.map(({ url }) => metricOf(url, `parley_store_${name}`)));
+      return each.reduce((sum, value) => sum + value, 0);
+    };
+    const isLevel = async (): Promise<boolean> => {
+      await pause(200);
+      assert.equal(await overAll('shards_stopped'), 0);
+      assert.equal(await overAll('state_differences_total'), 0);
+      return (
+        (await overAll('shards_led')) === SHARDS &&
+        (await overAll('peer_links_down')) === 0 &&
+        (await overAll('follower_lag_entries')) <= ENTRIES_UNDER_WAY
+      );
+    };
+    return until(isLevel, 'nodes to be level', WAIT_MS);
+  }
+
+  /** One after the other. */
+  async function change(
+    these: readonly ServerUnderTest[],
+    start: (node: ServerUnderTest) => Promise<void>,
+  ): Promise<void> {
+    for (const node of these) {
+      serving.delete(node);
+      assert.equal(await node.stop(), 0, node.log);
+      await start(node);
+      serving.add(node);
+      await level();
+      await goesOn(running ?? assert.fail('no load runs'));
+    }
+  }
+
+  it('held, they go back with all that was written; it is finished with the last of them', async () => {
+    const before = await firstCluster();
+    await found(before);
+    const load = await beginLoad({ server: door, random, everyMs: EVERY_MS });
+    running = load;
+    const people = await makeUsers(door.url, 'reacts', 2);
+    await goesOn(load);
+
+    await change(nodes, (node) => startAs(node, THIS_VERSION, HOLD));
+    await Promise.all([world('fill', door.url, root), pause(ASKED_AGAIN_MS)]);
+    assert.equal(await reaction(door.url, people), 'FEATURE_DISABLED');
+
+    await change(nodes, (node) => startAs(node, before, HOLD));
+    await world('check', door.url, root);
+
+    await change(nodes.slice(0, 1), (node) => startAs(node, THIS_VERSION, HOLD));
+    await change(nodes.slice(1), (node) => startAs(node, THIS_VERSION));
+    await pause(ASKED_AGAIN_MS);
+    assert.equal(await reaction(door.url, people), 'FEATURE_DISABLED', 'one node holds it');
+
+    await change(nodes.slice(0, 1), (node) => startAs(node, THIS_VERSION));
+    await until(async () => (await reaction(door.url, people)) === 'done', 'reactions', WAIT_MS);
+    await change(nodes.slice(2), async (node) => {
+      await refuses(node, before, /cluster\.json is damaged/);
+      await startAs(node, THIS_VERSION);
+    });
+    await world('check', door.url, root);
+    await judge(load, true);
+  });
+});

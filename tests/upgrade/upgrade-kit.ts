@@ -1,0 +1,94 @@
+/** What the tests of upgrades do to a server and ask of it, whichever version it is of. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { call, makeGroup, type Account } from '../../bench/accounts.ts';
+import { LOAD_SETTINGS } from '../../bench/server-process.ts';
+import { check } from '../checker/chat-checker.ts';
+import { until } from '../system/life-kit.ts';
+import { NEMESIS_ENV, judged, type Load } from '../system/nemesis-run.ts';
+import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { Version } from './versions.ts';
+
+export const HOLD = { PARLEY_UPGRADE: 'hold' } as const;
+/** Between two sends of each of the load's devices. */
+export const EVERY_MS = 25;
+export const WAIT_MS = 120_000;
+
+const WORLD = fileURLToPath(new URL('../compat/world.mjs', import.meta.url));
+const COMMITS_A_STEP = 100;
+const run = promisify(execFile);
+
+/** No limits that are for people, and flushes so often that each version reads state that the other one wrote. */
+export function settings(): Readonly<Record<string, string>> {
+  const { PARLEY_HTTP_PORT: _, ...others } = LOAD_SETTINGS;
+  return { ...others, ...NEMESIS_ENV, PARLEY_LOG_LEVEL: 'info' };
+}
+
+export function startAs(
+  server: ServerUnderTest,
+  version: Version,
+  more: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  server.command = version;
+  return server.start(more, WAIT_MS);
+}
+
+/** That version does not start on the data of the stopped server, says these words, and changes none of its store. */
+export async function refuses(
+  server: ServerUnderTest,
+  version: Version,
+  words: RegExp,
+  more: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const before = storeDigest(server);
+  await assert.rejects(startAs(server, version, more), /ended with code 1 /);
+  await until(() => words.test(server.log), `${String(words)} in ${server.log}`, WAIT_MS);
+  assert.equal(storeDigest(server), before);
+}
+
+function storeDigest({ dataDir }: ServerUnderTest): string {
+  const entries = readdirSync(join(dataDir, 'store-0'), { recursive: true, withFileTypes: true });
+  const files = entries.filter((one) => one.isFile()).map((one) => join(one.parentPath, one.name));
+  const digest = createHash('sha256');
+  for (const file of files.toSorted()) digest.update(file).update(readFileSync(file));
+  return digest.digest('hex');
+}
+
+/** Waits until the load has got some way further. */
+export async function goesOn({ events }: Load): Promise<void> {
+  const seen = events.length;
+  const commits = (): number => events.slice(seen).filter(({ is }) => is === 'committed').length;
+  await until(() => commits() >= COMMITS_A_STEP, 'sends to be answered', WAIT_MS);
+}
+
+/** Ends the load, and has the checker judge all that it did and saw. */
+export async function judge(load: Load, mayLosePushes = false): Promise<void> {
+  const unanswered = await load.stop();
+  const verdict = check({ events: load.events, finals: await load.readAll(), mayLosePushes });
+  judged({ ...verdict, faults: 0, reconnects: load.reconnects(), unanswered, broken: load.broken });
+  assert.equal(verdict.counts.refused, 0);
+}
+
+/** People with names, chats, edits, deletes, roles and marks: `fill` makes them, `check` signs in and compares. */
+export async function world(action: 'fill' | 'check', url: string, folder: string): Promise<void> {
+  const asked = [WORLD, action, url, join(folder, 'expected.json')];
+  const { stdout } = await run(process.execPath, asked);
+  assert.match(stdout, action === 'fill' ? /^filled/ : /^everything that was stored is there/);
+}
+
+/** Reacts to a message of a new group, which older versions cannot store. Answers the reason of a refusal, or `done`. */
+export async function reaction(url: string, people: readonly Account[]): Promise<string> {
+  const token = people[0]?.accessToken ?? '';
+  const messages = `/v1/conversations/${await makeGroup(url, people)}/messages`;
+  const body = { clientMessageId: crypto.randomUUID(), body: { message: { text: { body: 'a' } } } };
+  const sent = await call(url, 'POST', messages, { body, token });
+  assert.ok(sent.status < 300, JSON.stringify(sent.body));
+  const path = `${messages}/${String(sent.body['sequence'])}/reactions/${encodeURI('👍')}`;
+  const answer = await call(url, 'PUT', path, { token });
+  return answer.status < 300 ? 'done' : String(answer.body['reason']);
+}
