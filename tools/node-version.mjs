@@ -3,6 +3,8 @@
  * npm leaves out on Node 23.
  */
 export const NODE_NEEDED = '22.18, or 24 or newer';
+/** What is brought to machines without one: the newest release that npm has for every platform. */
+export const NODE_BROUGHT = '24.23.0';
 
 export function canRunParley(version) {
   const [major, minor] = version.split('.').map(Number);

@@ -64,6 +64,21 @@ describe('the packed server', () => {
     assert.match(said, /^\d+\.\d+\.\d+\n$/);
   });
 
+  it('has every document to which its documents link', () => {
+    const installed = join(folder, 'opt/parley/node_modules/parley');
+    const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
+    const documents = files.filter(
+      (path) => path.endsWith('.md') && !path.includes('node_modules'),
+    );
+    assert.ok(documents.includes('docs/OPERATIONS.md'));
+    const missing = documents.flatMap((path) =>
+      [...readFileSync(join(installed, path), 'utf8').matchAll(/\]\(([^():#\s]+\.md)[#)]/g)]
+        .map(([, link = '']) => join(path, '..', link))
+        .filter((target) => !files.includes(target)),
+    );
+    assert.deepEqual(missing, []);
+  });
+
   async function startsTwice(start: string, env: Record<string, string>): Promise<void> {
     const { HOME = '', PATH = '' } = process.env;
     await talksAndSurvivesKill({

@@ -1,0 +1,54 @@
+#!/usr/lib/parley/bin/node
+/**
+ * `parley` of the Debian package: the command with the service's settings, data and account, so that nothing
+ * that root does leaves files which the service cannot open.
+ */
+const { execFileSync } = require('node:child_process');
+const { readFileSync } = require('node:fs');
+const { parseEnv } = require('node:util');
+
+const ACCOUNT = 'parley';
+const HOME = '/var/lib/parley';
+const SETTINGS = '/etc/parley/parley.env';
+const PROGRAM = '/usr/lib/parley/tools/parley.cjs';
+const EXIT_BAD_CONFIG = 78;
+
+const given = process.argv.slice(2);
+const isQuestion =
+  given.length === 0 ||
+  given[0] === 'help' ||
+  given.some((word) => ['--help', '-h', '--version'].includes(word));
+const env = isQuestion ? process.env : asService();
+// Anew, because Node reads some variables (NODE_EXTRA_CA_CERTS) before the first line of any program.
+process.execve(process.execPath, [process.execPath, PROGRAM, ...given], env);
+
+/** Becomes the service's account, and returns its environment. */
+function asService() {
+  const uid = Number(execFileSync('/usr/bin/id', ['-u', ACCOUNT]));
+  if (process.getuid() === 0) {
+    // The audit log names who acts by this.
+    process.env.SUDO_USER ??= 'root';
+    process.initgroups(ACCOUNT, ACCOUNT);
+    process.setgid(ACCOUNT);
+    process.setuid(uid);
+  } else if (process.getuid() !== uid)
+    refuse(`the server's data belong to the account ${ACCOUNT}: use sudo parley ${given[0]} …`, 1);
+  return { PARLEY_DATA_DIR: `${HOME}/data`, ...settings(), ...process.env, HOME };
+}
+
+function settings() {
+  try {
+    return parseEnv(readFileSync(SETTINGS, 'utf8'));
+  } catch (error) {
+    if (error.code === 'ENOENT') return {};
+    return refuse(
+      `${SETTINGS} cannot be read by the account ${ACCOUNT} (${error.code}): chown root:${ACCOUNT} and chmod 640 it`,
+      EXIT_BAD_CONFIG,
+    );
+  }
+}
+
+function refuse(text, code) {
+  process.stderr.write(`parley: ${text}\n`);
+  process.exit(code);
+}

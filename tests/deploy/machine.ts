@@ -1,0 +1,204 @@
+/**
+ * A machine to throw away: this one's files below a layer in memory, with processes, mounts and a network of its
+ * own. Nothing that happens in it stays, but in the folders that it is given.
+ */
+import assert from 'node:assert/strict';
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const WAIT_MS = 180_000;
+const SAID_CHARS_MAX = 64 * 1024;
+
+export interface Mount {
+  readonly from: string;
+  readonly to: string;
+  readonly isReadOnly?: boolean;
+}
+
+export interface Ended {
+  readonly code: number | null;
+  readonly out: string;
+  /** Both streams. */
+  readonly said: string;
+}
+
+export interface Started {
+  readonly ended: Promise<Ended>;
+  readonly said: () => string;
+  readonly hasEnded: () => boolean;
+  readonly signal: (name: NodeJS.Signals) => void;
+}
+
+export class Machine {
+  /** Of its first process, as this machine numbers it. */
+  readonly pid: number;
+  readonly #holder: ChildProcess;
+  readonly #folder: string;
+
+  private constructor(holder: ChildProcess, folder: string) {
+    this.pid = childOf(holder);
+    this.#holder = holder;
+    this.#folder = folder;
+  }
+
+  static async start(mounts: readonly Mount[], isReadOnly = false): Promise<Machine> {
+    const folder = mkdtempSync(join(tmpdir(), 'parley-machine-'));
+    const script = [
+      `mount -t tmpfs none ${folder}; cd ${folder}; mkdir -m 755 upper work root`,
+      'mount -t overlay none -o lowerdir=/,upperdir=upper,workdir=work root',
+      'mount -t proc none root/proc; ip link set lo up',
+      'for place in dev run tmp; do mount -t tmpfs none root/$place; done; mkdir -m 1777 root/dev/shm',
+      'ln -s /proc/self/fd root/dev/fd; ln -s fd/0 root/dev/stdin',
+      'for name in null zero urandom; do touch root/dev/$name; mount --bind /dev/$name root/dev/$name; done',
+      ...mounts.flatMap(({ from, to, isReadOnly: isKept = false }) => [
+        `if [ -d '${from}' ]; then mkdir -p root${to}; else rm -f root${to}; touch root${to}; fi`,
+        `mount --bind -o ${isKept ? 'ro' : 'rw'} '${from}' root${to}`,
+      ]),
+      isReadOnly ? 'mount -o remount,bind,ro root' : '',
+      // A shell collects orphans, as an init does. It ends with this process, which holds its input.
+      `exec chroot root sh -c 'echo up; cat; exit'`,
+    ];
+    const apart = ['--mount', '--net', '--ipc', '--pid', '--fork', '--kill-child'];
+    const holder = spawn('unshare', [...apart, 'sh', '-ec', script.join('\n')]);
+    const { ended } = watched(holder);
+    const failure = await Promise.race([once(holder.stdout, 'data').then(() => undefined), ended]);
+    assert.equal(failure?.said, undefined);
+    return new Machine(holder, folder);
+  }
+
+  /** Where one of its files is seen from outside. */
+  path(inside: string): string {
+    return `/proc/${this.pid}/root${inside}`;
+  }
+
+  /** As root, with no other variables than these. */
+  spawn(command: readonly string[], env: Readonly<Record<string, string>> = {}): Started {
+    const enter = [
+      '--target',
+      `${this.pid}`,
+      '--mount',
+      '--net',
+      '--ipc',
+      '--pid',
+      '--root',
+      '--wd',
+    ];
+    const variables = Object.entries({ PATH, ...env }).map(([name, value]) => `${name}=${value}`);
+    const program = [...enter, 'env', '-i', ...variables, ...command];
+    return watched(spawn('nsenter', program, { stdio: ['ignore', 'pipe', 'pipe'] }));
+  }
+
+  attempt(script: string): Promise<Ended> {
+    return this.spawn(['sh', '-ec', script]).ended;
+  }
+
+  /** What the script said; it must succeed. */
+  async sh(script: string): Promise<string> {
+    const { code, said } = await this.attempt(script);
+    assert.equal(code, 0, `${script}\n${said}`);
+    return said;
+  }
+
+  /** A call of the plain API, from within. */
+  async call(url: string, body?: object, token = ''): Promise<Record<string, string>> {
+    const headers = [
+      'content-type: application/json',
+      ...(token ? [`authorization: Bearer ${token}`] : []),
+    ];
+    const sent = body === undefined ? [] : ['--data', JSON.stringify(body)];
+    const curl = ['curl', '-sS', '--fail-with-body', ...headers.flatMap((line) => ['-H', line])];
+    const { code, out, said } = await this.spawn([...curl, ...sent, url]).ended;
+    assert.equal(code, 0, `${url}: ${said}`);
+    return JSON.parse(out) as Record<string, string>;
+  }
+
+  /** As a power cut ends it, but for what the kernel holds. */
+  async end(): Promise<void> {
+    if (this.#holder.exitCode !== null || this.#holder.signalCode !== null) return;
+    const exited = once(this.#holder, 'exit');
+    process.kill(this.pid, 'SIGKILL');
+    await exited;
+    rmdirSync(this.#folder);
+  }
+}
+
+/** Tries until it passes, or the process that it waits for has ended; the last failure is the test's. */
+export async function eventually<T>(attempt: () => Promise<T>, awaited?: Started): Promise<T> {
+  const deadline = performance.now() + WAIT_MS;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (thrown) {
+      if (performance.now() > deadline || awaited?.hasEnded() === true) throw thrown;
+      await sleep(1000);
+    }
+  }
+}
+
+/** Two people who write to each other through the plain API. */
+export class Talk {
+  readonly #machine: Machine;
+  readonly #ana: Record<string, string>;
+  readonly #bob: Record<string, string>;
+  readonly #written: string[] = [];
+
+  private constructor(machine: Machine, ana: Record<string, string>, bob: Record<string, string>) {
+    this.#machine = machine;
+    this.#ana = ana;
+    this.#bob = bob;
+  }
+
+  static async begin(machine: Machine, url: string): Promise<Talk> {
+    const signUp = (username: string): Promise<Record<string, string>> =>
+      machine.call(`${url}/signup`, { username, password: 'correct horse' });
+    return new Talk(machine, await signUp('ana'), await signUp('bob'));
+  }
+
+  async write(url: string, content: string): Promise<void> {
+    const message = { receiver_id: this.#bob['user_id'], content };
+    await this.#machine.call(`${url}/messages`, message, this.#ana['access_token']);
+    this.#written.push(content);
+  }
+
+  /** The other one signs in anew, and finds all that was written. */
+  async isWholeAt(url: string): Promise<void> {
+    const bob = await this.#machine.call(`${url}/login`, {
+      username: 'bob',
+      password: 'correct horse',
+    });
+    const path = `${url}/get-chat-history?user_id=${this.#ana['user_id']}`;
+    const history = JSON.stringify(await this.#machine.call(path, undefined, bob['access_token']));
+    const found = [...history.matchAll(/"content":"([^"]*)"/g)].map(([, text = '']) => text);
+    assert.deepEqual(found.toSorted(), this.#written.toSorted());
+  }
+}
+
+function watched(child: ChildProcess): Started {
+  let out = '';
+  let said = '';
+  child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+    out = (out + text).slice(-SAID_CHARS_MAX);
+  });
+  for (const stream of [child.stdout, child.stderr])
+    stream?.setEncoding('utf8').on('data', (text: string) => {
+      said = (said + text).slice(-SAID_CHARS_MAX);
+    });
+  return {
+    ended: once(child, 'close').then(() => ({ code: child.exitCode, out, said })),
+    said: () => said,
+    hasEnded: () => child.stderr?.readableEnded === true,
+    signal: (name) => process.kill(childOf(child), name),
+  };
+}
+
+/** unshare and nsenter stay outside, and wait for the process that they started within. */
+function childOf({ pid }: ChildProcess): number {
+  const child = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+  assert.ok(child > 1, `process ${pid} has no child`);
+  return child;
+}
