@@ -13,6 +13,7 @@ COPY --from=package /src/parley-*.tgz parley.tgz
 RUN npm install ./parley.tgz && rm parley.tgz
 # The faster WebSocket port has a number, because clients are told it: a free one would lead to no published port.
 ENV PARLEY_HOST=0.0.0.0 PARLEY_GRPC_HOST=0.0.0.0 PARLEY_WS_PORT=8082 PARLEY_DATA_DIR=/data/parley PARLEY_KEY_FILE=/key/parley.key
+ENV PATH=/opt/parley/node_modules/.bin:$PATH
 VOLUME /data /key
 EXPOSE 8080 8081 8082
 HEALTHCHECK --start-period=60s CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.PARLEY_HTTP_PORT ?? 8080}/readyz`).then(({ ok }) => process.exit(ok ? 0 : 1))"]

@@ -1,0 +1,33 @@
+{{/* Short enough for the labels that Kubernetes derives from the name of a StatefulSet. */}}
+{{- define "parley.name" -}}
+{{- ternary .Release.Name (printf "%s-parley" .Release.Name) (contains "parley" .Release.Name) | trunc 52 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- define "parley.selector" -}}
+app.kubernetes.io/name: parley
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "parley.labels" -}}
+{{ include "parley.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end -}}
+
+{{- define "parley.publicUrl" -}}
+{{- if .Values.publicUrl -}}
+{{ trimSuffix "/" .Values.publicUrl }}
+{{- else if .Values.ingress.enabled -}}
+https://{{ .Values.ingress.host }}
+{{- else -}}
+http://127.0.0.1:8080
+{{- end -}}
+{{- end -}}
+
+{{/* Without the cluster's domain, which differs between clusters: the resolver of a pod adds it. */}}
+{{- define "parley.clusterNodes" -}}
+{{- $name := include "parley.name" . -}}
+{{- range $node := untilStep 1 (int (add1 .Values.nodes)) 1 -}}
+{{ if gt $node 1 }},{{ end }}{{ $node }}={{ $name }}-{{ $node }}.{{ $name }}-nodes:8082
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,40 @@
+{{- $name := include "parley.name" . -}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels: {{- include "parley.labels" . | nindent 4 }}
+  {{- with .Values.service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.service.type }}
+  selector: {{- include "parley.selector" . | nindent 4 }}
+  ports:
+    - { name: http, port: {{ .Values.service.port }}, targetPort: http }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-nodes
+  labels: {{- include "parley.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  # Nodes have to find each other in order to become ready.
+  publishNotReadyAddresses: true
+  selector: {{- include "parley.selector" . | nindent 4 }}
+  ports:
+    - { name: nodes, port: 8082 }
+{{- if .Values.grpc.enabled }}
+---
+# Apart from the first, which may be open to the world.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-grpc
+  labels: {{- include "parley.labels" . | nindent 4 }}
+spec:
+  selector: {{- include "parley.selector" . | nindent 4 }}
+  ports:
+    - { name: grpc, port: 8081, targetPort: grpc, appProtocol: kubernetes.io/h2c }
+{{- end }}

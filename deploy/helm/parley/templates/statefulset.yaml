@@ -1,0 +1,180 @@
+{{- include "parley.refuseProblems" . -}}
+{{- $name := include "parley.name" . -}}
+{{- $isCluster := gt (int .Values.nodes) 1 -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "parley.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ $name }}-nodes
+  replicas: {{ .Values.nodes }}
+  ordinals:
+    start: 1
+  # No node of a new cluster is ready before all run. Upgrades go one pod at a time all the same.
+  podManagementPolicy: Parallel
+  minReadySeconds: {{ .Values.settleSeconds }}
+  selector:
+    matchLabels: {{- include "parley.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "parley.labels" . | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      automountServiceAccountToken: false
+      # A Service called parley-grpc would set PARLEY_GRPC_PORT to a URL.
+      enableServiceLinks: false
+      # The first process of a container cannot end itself by a signal, so the server must not be that one.
+      shareProcessNamespace: true
+      terminationGracePeriodSeconds: {{ add .Values.stop.drainSeconds .Values.stop.deadlineSeconds 15 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        # Otherwise each start makes all files writable for the group, and PostgreSQL refuses its own.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      {{- with .Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      {{- with .Values.nodeSelector }}
+      nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if $isCluster }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.spread "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "parley.selector" . | nindent 18 }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{- include "parley.selector" . | nindent 20 }}
+          {{- end }}
+      {{- end }}
+      containers:
+        - name: parley
+          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if .Values.maintenance }}
+          command: [sleep, infinity]
+          {{- else }}
+          command: [parley, start]
+          # The port opens once the log is read again and, in a new cluster, all nodes have met.
+          startupProbe:
+            httpGet: { path: /livez, port: http }
+            periodSeconds: 2
+            failureThreshold: 900
+          livenessProbe:
+            httpGet: { path: /livez, port: http }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 2
+          {{- if $isCluster }}
+          lifecycle:
+            preStop:
+              exec:
+                # The last node that serves refuses to be drained, and has nobody to wait for.
+                command:
+                  - sh
+                  - -c
+                  - if parley node drain "$PARLEY_NODE_ID"; then sleep {{ .Values.stop.drainSeconds }}; fi
+          {{- end }}
+          {{- end }}
+          ports:
+            - { name: http, containerPort: 8080 }
+            {{- if .Values.grpc.enabled }}
+            - { name: grpc, containerPort: 8081 }
+            {{- end }}
+            {{- if $isCluster }}
+            - { name: nodes, containerPort: 8082 }
+            {{- end }}
+          env:
+            - { name: PARLEY_HOST, value: 0.0.0.0 }
+            # WebSockets come by the HTTP port, and the image's number for them is that of the nodes here.
+            - { name: PARLEY_WS_PORT, value: '0' }
+            - { name: PARLEY_GRPC_HOST, value: {{ ternary "0.0.0.0" "127.0.0.1" .Values.grpc.enabled }} }
+            - { name: PARLEY_DATA_DIR, value: /data/parley }
+            - { name: PARLEY_KEY_FILE, value: /key/parley.key }
+            - { name: PARLEY_PUBLIC_URL, value: {{ include "parley.publicUrl" . | quote }} }
+            - { name: PARLEY_TRUSTED_PROXIES, value: {{ join "," .Values.trustedProxies | quote }} }
+            - { name: PARLEY_DRAIN_DEADLINE_MS, value: {{ mul .Values.stop.deadlineSeconds 1000 | quote }} }
+            {{- if $isCluster }}
+            - { name: PARLEY_CLUSTER_NODES, value: {{ include "parley.clusterNodes" . | quote }} }
+            - name: PARLEY_NODE_ID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            {{- end }}
+            {{- if .Values.postgres.secret }}
+            - name: PARLEY_POSTGRES_URL
+              valueFrom:
+                secretKeyRef:
+                  name: {{ quote .Values.postgres.secret }}
+                  key: {{ quote .Values.postgres.key }}
+            {{- end }}
+            {{- range $setting, $value := .Values.settings }}
+            - name: {{ quote $setting }}
+              value: {{ include "parley.settingText" $value | quote }}
+            {{- end }}
+          {{- with .Values.secretSettings }}
+          envFrom:
+            {{- range . }}
+            - secretRef: { name: {{ quote . }} }
+            {{- end }}
+          {{- end }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: key, mountPath: /key, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: key
+          secret:
+            secretName: {{ quote .Values.keyFile.secret }}
+            defaultMode: 288 # 0440
+            items:
+              - { key: {{ quote .Values.keyFile.key }}, path: parley.key }
+        - name: tmp
+          emptyDir: {}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size }}

@@ -1,0 +1,265 @@
+/**
+ * Does for the pods of a rendered StatefulSet what a kubelet would: each is a machine with an address and a name
+ * of its own, its volumes and Secrets, and runs the manifest's command with its environment, account and probes.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually, Machine, type Ended, type Mount, type Started } from './machine.ts';
+
+/** Of the range that is set aside for tests of networks. It exists only between these machines. */
+const NETWORK = '198.18.0';
+export const HUB_ADDRESS: string = `${NETWORK}.1`;
+
+interface Variable {
+  readonly name: string;
+  readonly value?: string;
+  readonly valueFrom?: {
+    readonly fieldRef?: { readonly fieldPath: string };
+    readonly secretKeyRef?: { readonly name: string; readonly key: string };
+  };
+}
+
+interface Probe {
+  readonly httpGet: { readonly path: string; readonly port: string };
+}
+
+interface Container {
+  readonly command: readonly string[];
+  readonly env: readonly Variable[];
+  readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
+  readonly startupProbe?: Probe;
+  readonly livenessProbe?: Probe;
+  readonly readinessProbe?: Probe;
+  readonly lifecycle?: {
+    readonly preStop: { readonly exec: { readonly command: readonly string[] } };
+  };
+  readonly securityContext: { readonly readOnlyRootFilesystem: boolean };
+  readonly volumeMounts: readonly {
+    readonly name: string;
+    readonly mountPath: string;
+    readonly readOnly?: boolean;
+  }[];
+}
+
+interface Volume {
+  readonly name: string;
+  readonly secret?: {
+    readonly secretName: string;
+    readonly defaultMode: number;
+    readonly items: readonly { readonly key: string; readonly path: string }[];
+  };
+}
+
+export interface StatefulSet {
+  readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly serviceName: string;
+    readonly replicas: number;
+    readonly ordinals: { readonly start: number };
+    readonly template: {
+      readonly spec: {
+        readonly securityContext: {
+          readonly runAsUser: number;
+          readonly runAsGroup: number;
+          readonly fsGroup: number;
+        };
+        readonly containers: readonly [Container];
+        readonly volumes: readonly Volume[];
+      };
+    };
+  };
+}
+
+interface PodsOptions {
+  /** For volumes. */
+  readonly folder: string;
+  readonly image: {
+    readonly mounts: readonly Mount[];
+    readonly env: Readonly<Record<string, string>>;
+  };
+  /** By `<name>/<key>`. */
+  readonly secrets: Readonly<Record<string, string>>;
+  /** The machine to which all pods are wired. */
+  readonly hub: Machine;
+}
+
+interface Pod {
+  readonly set: StatefulSet;
+  readonly host: string;
+  readonly address: string;
+  readonly machine: Machine;
+  readonly process: Started;
+}
+
+export class Pods {
+  readonly #options: PodsOptions;
+  readonly #pods = new Map<number, Pod>();
+  #count = 1;
+
+  constructor(options: PodsOptions) {
+    this.#options = options;
+  }
+
+  async wire(): Promise<void> {
+    const bridge = `ip link add pods type bridge; ip address add ${HUB_ADDRESS}/24 dev pods`;
+    await this.#options.hub.sh(`${bridge}; ip link set pods up`);
+    this.#publish();
+  }
+
+  /** All pods of the set, until they are ready. */
+  async apply(set: StatefulSet): Promise<void> {
+    const { replicas, ordinals } = set.spec;
+    const numbers = Array.from({ length: replicas }, (_, i) => ordinals.start + i);
+    for (const number of numbers) await this.start(set, number);
+    for (const number of numbers) await this.ready(number);
+  }
+
+  /** With the volumes that this pod had before, and another address. */
+  async start(set: StatefulSet, number: number): Promise<void> {
+    const { folder, image, hub } = this.#options;
+    const [container] = set.spec.template.spec.containers;
+    const hosts = { from: join(folder, 'hosts'), to: '/etc/hosts' };
+    const mounts = [...image.mounts, hosts, ...this.#volumes(set, number)];
+    const machine = await Machine.start(mounts, container.securityContext.readOnlyRootFilesystem);
+    const wire = `wire${++this.#count}`;
+    const address = `${NETWORK}.${this.#count}`;
+    const ends = [
+      wire,
+      'netns',
+      `${hub.pid}`,
+      'type',
+      'veth',
+      'peer',
+      'eth0',
+      'netns',
+      `${machine.pid}`,
+    ];
+    execFileSync('ip', ['link', 'add', ...ends]);
+    await hub.sh(`ip link set ${wire} master pods up`);
+    await machine.sh(`ip address add ${address}/24 dev eth0; ip link set eth0 up`);
+    const process = machine.spawn(
+      asAccount(set, container.command),
+      this.#environment(set, number),
+    );
+    const host = `${set.metadata.name}-${number}.${set.spec.serviceName}`;
+    this.#pods.set(number, { set, host, address, machine, process });
+    this.#publish();
+  }
+
+  async ready(number: number): Promise<void> {
+    const { set, process } = this.#pod(number);
+    const [{ startupProbe, livenessProbe, readinessProbe }] = set.spec.template.spec.containers;
+    for (const { httpGet } of [startupProbe, livenessProbe, readinessProbe].filter(
+      (one) => one !== undefined,
+    ))
+      await eventually(async () => {
+        const url = `${this.url(number, httpGet.port)}${httpGet.path}`;
+        const { code } = await this.#options.hub.attempt(`curl -fs -m 5 ${url}`);
+        assert.equal(code, 0, `${url}\n${process.said()}`);
+      }, process);
+  }
+
+  url(number: number, port = 'http'): string {
+    const { set, address } = this.#pod(number);
+    const [{ ports }] = set.spec.template.spec.containers;
+    return `http://${address}:${ports.find(({ name }) => name === port)?.containerPort}`;
+  }
+
+  /** As `kubectl exec` does; it must succeed. */
+  async exec(number: number, command: readonly string[]): Promise<string> {
+    const { set, machine } = this.#pod(number);
+    const env = this.#environment(set, number);
+    const { code, said } = await machine.spawn(asAccount(set, command), env).ended;
+    assert.equal(code, 0, said);
+    return said;
+  }
+
+  async preStop(number: number): Promise<string> {
+    const [{ lifecycle }] = this.#pod(number).set.spec.template.spec.containers;
+    assert.ok(lifecycle !== undefined);
+    return this.exec(number, lifecycle.preStop.exec.command);
+  }
+
+  async terminate(number: number): Promise<Ended> {
+    const { process } = this.#pod(number);
+    process.signal('SIGTERM');
+    const ended = await process.ended;
+    await this.kill(number);
+    return ended;
+  }
+
+  async kill(number: number): Promise<void> {
+    await this.#pod(number).machine.end();
+    this.#pods.delete(number);
+    this.#publish();
+  }
+
+  async killAll(): Promise<void> {
+    for (const number of this.#pods.keys()) await this.kill(number);
+  }
+
+  #pod(number: number): Pod {
+    return this.#pods.get(number) ?? assert.fail(`pod ${number} does not run`);
+  }
+
+  /** As with a headless Service, only pods that exist have a name. */
+  #publish(): void {
+    const lines = [...this.#pods.values()].map(({ address, host }) => `${address} ${host}\n`);
+    writeFileSync(join(this.#options.folder, 'hosts'), `127.0.0.1 localhost\n${lines.join('')}`);
+  }
+
+  #secret(name: string, key: string): string {
+    return this.#options.secrets[`${name}/${key}`] ?? assert.fail(`no Secret ${name} has ${key}`);
+  }
+
+  #environment(set: StatefulSet, number: number): Record<string, string> {
+    const valueOf = ({ value, valueFrom }: Variable): string => {
+      if (valueFrom === undefined)
+        return typeof value === 'string' ? value : assert.fail('no text');
+      const { secretKeyRef, fieldRef } = valueFrom;
+      if (secretKeyRef !== undefined) return this.#secret(secretKeyRef.name, secretKeyRef.key);
+      assert.equal(fieldRef?.fieldPath, "metadata.labels['apps.kubernetes.io/pod-index']");
+      return `${number}`;
+    };
+    const [{ env }] = set.spec.template.spec.containers;
+    const own = Object.fromEntries(env.map((variable) => [variable.name, valueOf(variable)]));
+    return { ...this.#options.image.env, ...own };
+  }
+
+  #volumes(set: StatefulSet, number: number): Mount[] {
+    const { containers, volumes, securityContext } = set.spec.template.spec;
+    return containers[0].volumeMounts.map(({ name, mountPath, readOnly = false }) => {
+      const from = join(this.#options.folder, `${name}-${set.metadata.name}-${number}`);
+      mkdirSync(from, { recursive: true });
+      chownSync(from, 0, securityContext.fsGroup);
+      execFileSync('chmod', ['2775', from]);
+      const { secret } = volumes.find((volume) => volume.name === name) ?? {};
+      for (const { key, path } of secret?.items ?? []) {
+        const text = this.#secret(secret?.secretName ?? '', key);
+        writeFileSync(join(from, path), text, { mode: secret?.defaultMode });
+      }
+      return { from, to: mountPath, isReadOnly: readOnly };
+    });
+  }
+}
+
+/** The variables of the last stage of a Dockerfile, on those of Node's image. */
+export function imageEnvironment(dockerfile: string): Record<string, string> {
+  const stage =
+    readFileSync(dockerfile, 'utf8')
+      .split(/^FROM /m)
+      .at(-1) ?? '';
+  const words = [...stage.matchAll(/^ENV (.*)$/gm)].flatMap(([, line = '']) => line.split(' '));
+  const path = '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+  return Object.fromEntries(
+    words.map((word) => word.replace('$PATH', path).split('=') as [string, string]),
+  );
+}
+
+function asAccount(set: StatefulSet, command: readonly string[]): string[] {
+  const { runAsUser, runAsGroup } = set.spec.template.spec.securityContext;
+  const account = [`--reuid=${runAsUser}`, `--regid=${runAsGroup}`, '--clear-groups'];
+  return ['setpriv', ...account, '--no-new-privs', '--bounding-set=-all', ...command];
+}
