@@ -37,6 +37,7 @@ const BROWSER_LONG = [
   'tests/browser/privacy.sys.test.ts',
   'tests/browser/push.sys.test.ts',
   'tests/browser/sign-in.sys.test.ts',
+  'tests/browser/site.sys.test.ts',
 ];
 
 /** Tests that start many servers one after the other: `npm test` has to end within ten minutes. */
@@ -218,6 +219,29 @@ const SUITES = [
         ? ''
         : 'upgrades: this clone lacks the history with the versions of before (git fetch --unshallow)';
     },
+  },
+  {
+    // Alone like the next, because `npm pack` makes dist/package anew under whoever else packs.
+    name: 'debian',
+    files: ['tests/deploy/debian.sys.test.ts'],
+    timeoutMs: 600_000,
+    isFurther: true,
+    hasMachineAlone: true,
+    lacks: () =>
+      runs('dpkg-deb', '--version')
+        ? lackingMachines('the Debian package')
+        : 'the Debian package: no dpkg on this machine',
+  },
+  {
+    name: 'helm',
+    files: ['tests/deploy/helm.sys.test.ts'],
+    timeoutMs: 600_000,
+    isFurther: true,
+    hasMachineAlone: true,
+    lacks: () =>
+      runs('helm', 'version')
+        ? lackingMachines('the Helm chart')
+        : 'the Helm chart: helm is not on the PATH (conda-forge: kubernetes-helm)',
   },
   {
     name: 'proxies',
@@ -404,6 +428,13 @@ function mayMount() {
 
 function runs(program, ...args) {
   return spawnSync(program, args, { stdio: 'ignore' }).status === 0;
+}
+
+function lackingMachines(what) {
+  return runs('unshare', '--mount', '--net', '--pid', '--fork', 'ip', 'link', 'set', 'lo', 'up') &&
+    runs('curl', '--version')
+    ? ''
+    : `${what}: it is tried in namespaces, which takes root, ip and curl (Debian: apt-get install iproute2 curl)`;
 }
 
 function lackingChromium(what) {

@@ -1,0 +1,164 @@
+/** One document as HTML, with where its links lead and the passages that a search finds. */
+import { posix } from 'node:path';
+import { Parser } from 'htmlparser2';
+import { Marked, type Token, type Tokens } from 'marked';
+
+export interface Passage {
+  /** Empty = the top of the page. */
+  readonly anchor: string;
+  readonly heading: string;
+  readonly text: string;
+}
+
+export interface Page {
+  /** Its path in the repository. */
+  readonly source: string;
+  readonly title: string;
+  readonly html: string;
+  /** Those of the second level. */
+  readonly sections: readonly Omit<Passage, 'text'>[];
+  readonly passages: readonly Passage[];
+  /** Paths in the repository. */
+  readonly targets: readonly string[];
+}
+
+export const HOME = 'docs/README.md';
+const ELSEWHERE = /^([a-z]+:|#)/;
+/** A table with more words in a row than this does not fit a phone, and becomes a list there. */
+const ROW_CHARS_MAX = 70;
+
+/** Where a file of the repository lies in the site. */
+export function placeOf(source: string): string {
+  if (source === HOME) return 'index.html';
+  if (source.startsWith('docs/')) return `${source.slice(5).replace(/\.md$/, '')}.html`;
+  return `source/${source.replace(/\.md$/, '')}.html`;
+}
+
+/** The link from the page of `source` to a place of the site. */
+export function wayTo(source: string, place: string): string {
+  return posix.relative(`/${posix.dirname(placeOf(source))}`, `/${place}`);
+}
+
+export function escaped(text: string): string {
+  return text.replaceAll(/[&<>"]/g, (mark) => `&#${mark.charCodeAt(0)};`);
+}
+
+export function pageOf(source: string, markdown: string): Page {
+  return new PageWriter(source).written(markdown);
+}
+
+class PageWriter {
+  readonly #source: string;
+  readonly #targets: string[] = [];
+  readonly #sections: Omit<Passage, 'text'>[] = [];
+  readonly #passages: { anchor: string; heading: string; text: string }[] = [];
+  readonly #anchors = new Map<string, number>();
+  /** What looks like a tag in a document is text, such as <user>. */
+  readonly #marked = new Marked({
+    renderer: { html: ({ text }) => (text.startsWith('<!--') ? '' : escaped(text)) },
+  });
+  #section = { anchor: '', heading: '', text: '' };
+  #title = '';
+
+  constructor(source: string) {
+    this.#source = source;
+  }
+
+  written(markdown: string): Page {
+    const tokens = this.#marked.lexer(markdown);
+    void this.#marked.walkTokens(tokens, (token) => {
+      if (isLink(token)) token.href = this.#followed(token.href);
+    });
+    const html = tokens.map((token) => this.#block(token)).join('');
+    return {
+      source: this.#source,
+      title: this.#title || this.#source,
+      html,
+      sections: this.#sections,
+      passages: this.#passages,
+      targets: this.#targets,
+    };
+  }
+
+  #followed(href: string): string {
+    if (ELSEWHERE.test(href)) return href;
+    const [file = '', anchor] = href.split('#');
+    const target = posix.join(posix.dirname(this.#source), file).replace(/\/$/, '');
+    this.#targets.push(target);
+    return `${wayTo(this.#source, placeOf(target))}${anchor === undefined ? '' : `#${anchor}`}`;
+  }
+
+  #block(token: Token): string {
+    if (isHeading(token)) return this.#heading(token);
+    if (isTable(token)) return this.#table(token);
+    const html = this.#marked.parser([token]);
+    this.#section.text = `${this.#section.text} ${textOf(html)}`.trim();
+    // What scrolls sideways has to be reached by the keyboard.
+    return html.replaceAll('<pre>', '<pre tabindex="0">');
+  }
+
+  #heading({ depth, tokens }: Tokens.Heading): string {
+    const html = this.#inline(tokens);
+    const heading = textOf(html);
+    // As GitHub names them, so that a link holds in both places.
+    const anchor = this.#unique(
+      heading
+        .toLowerCase()
+        .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
+        .replaceAll(' ', '-'),
+    );
+    if (depth === 1) this.#title ||= heading;
+    if (depth === 2) this.#sections.push({ anchor, heading });
+    this.#section = { anchor: depth === 1 ? '' : anchor, heading, text: '' };
+    this.#passages.push(this.#section);
+    return `<h${depth} id="${anchor}">${html}</h${depth}>\n`;
+  }
+
+  /** Each row is a passage of its own: whoever searches for a line of the log wants that row. */
+  #table({ header, rows }: Tokens.Table): string {
+    const heads = header.map(({ tokens }) => this.#inline(tokens));
+    let longest = 0;
+    const body = rows.map((row) => {
+      const cells = row.map(({ tokens }) => this.#inline(tokens));
+      const text = cells.map(textOf).filter(Boolean).join(' · ');
+      const anchor = this.#unique(`${this.#section.anchor}--row`);
+      this.#passages.push({ anchor, heading: this.#section.heading, text });
+      longest = Math.max(longest, text.length);
+      const labelled = cells.map(
+        (cell, i) => `<td data-label="${escaped(textOf(heads[i] ?? ''))}">${cell}</td>`,
+      );
+      return `<tr id="${anchor}">${labelled.join('')}</tr>\n`;
+    });
+    const head = `<thead><tr>${heads.map((cell) => (cell === '' ? '<td></td>' : `<th>${cell}</th>`)).join('')}</tr></thead>`;
+    const kind = longest > ROW_CHARS_MAX ? 'table wide' : 'table';
+    return `<div class="${kind}" tabindex="0"><table>${heads.join('') === '' ? '' : head}<tbody>${body.join('')}</tbody></table></div>\n`;
+  }
+
+  #inline(tokens: Token[]): string {
+    return this.#marked.Parser.parseInline(tokens, this.#marked.defaults);
+  }
+
+  #unique(name: string): string {
+    const count = this.#anchors.get(name) ?? 0;
+    this.#anchors.set(name, count + 1);
+    return count === 0 ? name : `${name}-${count}`;
+  }
+}
+
+function textOf(html: string): string {
+  let text = '';
+  new Parser({ ontext: (piece) => (text += piece) }).end(html);
+  return text.replaceAll(/\s+/g, ' ').trim();
+}
+
+export function isLink(token: Token): token is Tokens.Link {
+  return token.type === 'link';
+}
+
+export function isHeading(token: Token): token is Tokens.Heading {
+  return token.type === 'heading';
+}
+
+function isTable(token: Token): token is Tokens.Table {
+  return token.type === 'table';
+}

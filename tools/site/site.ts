@@ -1,0 +1,119 @@
+/**
+ * Builds the site: all documents of docs/, and every file of the repository to which they lead, so that no link
+ * needs a network. Scripts are classic ones and the index is one of them, since a page that is opened from a disk
+ * may neither import nor fetch.
+ */
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { programVersion } from '../../server/version.ts';
+import { framed, menuOf } from './frame.ts';
+import { HOME, pageOf, placeOf, type Page } from './page.ts';
+
+export interface SitePlaces {
+  /** The repository. */
+  readonly root: string;
+  readonly folder: string;
+}
+
+export interface BuiltSite {
+  readonly pages: number;
+  readonly deadLinks: readonly string[];
+}
+
+const HERE = fileURLToPath(new URL('.', import.meta.url));
+const FONT = /url\("(@fontsource[^"]+)"\)/;
+const UNLISTED = /^(\.|node_modules$|dist$)/;
+/** What is about the inside of the server comes behind the manual. */
+const MANUAL = /^(docs\/(tasks\/)?[^/]+|README|CHANGELOG)\.md$/;
+
+export function buildSite({ root, folder }: SitePlaces): BuiltSite {
+  const { pages, deadLinks } = pagesOf(root);
+  const write = (place: string, text: string): void => {
+    mkdirSync(dirname(join(folder, place)), { recursive: true });
+    writeFileSync(join(folder, place), text);
+  };
+  const menu = menuOf(readFileSync(join(root, HOME), 'utf8'));
+  const version = programVersion();
+  for (const page of pages) write(placeOf(page.source), framed(page, { menu, version }));
+  write('assets/site.css', stylesOf(root));
+  write('assets/search.js', readFileSync(join(HERE, 'search.js'), 'utf8'));
+  write(
+    'assets/passages.js',
+    `${library()}\n;window.passages = ${JSON.stringify(passagesOf(pages))};\n`,
+  );
+  cpSync(join(root, 'clients/web/public/icon.svg'), join(folder, 'assets/icon.svg'));
+  return { pages: pages.length, deadLinks };
+}
+
+function pagesOf(root: string): { readonly pages: Page[]; readonly deadLinks: string[] } {
+  const documents = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' });
+  // A set also visits what is added while it is walked.
+  const sources = new Set(
+    documents.filter((name) => name.endsWith('.md')).map((name) => `docs/${name}`),
+  );
+  const pages: Page[] = [];
+  const deadLinks: string[] = [];
+  for (const source of sources) {
+    const page = pageOf(source, markdownOf(root, source));
+    pages.push(page);
+    for (const target of page.targets)
+      if (!target.startsWith('..') && existsSync(join(root, target))) sources.add(target);
+      else deadLinks.push(`${source}: ${target}`);
+  }
+  return { pages, deadLinks };
+}
+
+/** A folder is shown as the list of what is in it, and a file that is no document as code. */
+function markdownOf(root: string, source: string): string {
+  const path = join(root, source);
+  if (statSync(path).isDirectory()) {
+    const names = readdirSync(path).filter((name) => !UNLISTED.test(name));
+    const lines = names.map((name) => `- [${name}](${posix.basename(source)}/${name})`);
+    return `# ${source}\n\n${lines.join('\n')}\n`;
+  }
+  const text = readFileSync(path, 'utf8');
+  const fence = '~'.repeat(20);
+  return source.endsWith('.md') ? text : `# ${source}\n\n${fence}\n${text.trimEnd()}\n${fence}\n`;
+}
+
+function passagesOf(pages: readonly Page[]): object[] {
+  return pages
+    .filter(({ source }) => source.endsWith('.md') && source !== HOME)
+    .flatMap(({ source, title, passages }) =>
+      passages.map(({ anchor, heading, text }) => ({
+        url: anchor === '' ? placeOf(source) : `${placeOf(source)}#${anchor}`,
+        page: title,
+        heading,
+        text,
+        weight: source.startsWith('docs/tasks/') ? 2 : MANUAL.test(source) ? 1 : 0.15,
+      })),
+    );
+}
+
+/** The web client's colours and font. The font lies within, because browsers may refuse one from a disk. */
+function stylesOf(root: string): string {
+  const tokens = readFileSync(join(root, 'clients/web/src/styles/tokens.css'), 'utf8');
+  const withFont = tokens.replace(FONT, (_, name: string) => {
+    const font = readFileSync(fileURLToPath(import.meta.resolve(name)));
+    return `url("data:font/woff2;base64,${font.toString('base64')}")`;
+  });
+  // Here a font that comes a moment late moves nothing that matters.
+  const own = readFileSync(join(HERE, 'site.css'), 'utf8');
+  return `${withFont.replace('font-display: optional', 'font-display: block')}\n${own}`;
+}
+
+function library(): string {
+  const entry = import.meta.resolve('minisearch');
+  const license = readFileSync(new URL('../../LICENSE.txt', entry), 'utf8');
+  const code = readFileSync(new URL('../umd/index.js', entry), 'utf8');
+  return `/* MiniSearch\n${license}*/\n${code.replace(/^\/\/# sourceMappingURL.*$/m, '')}`;
+}
