@@ -1,12 +1,18 @@
 /**
  * The server is killed again and again while people write and a service reads. Whatever was acknowledged is in the topic:
- * for the service that read all the time, and for one that comes later. `KILLS=100` kills more often than the usual test.
+ * for the service that read all the time, for a webhook, and for a service that comes later.
+ * `KILLS=100` kills more often than the usual test.
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, describe, it } from 'mocha';
-import { serviceToken, TopicReader, type Event } from './events-kit.ts';
+import { addWebhook, serviceToken, TopicReader, type Event } from './events-kit.ts';
+import { until } from './life-kit.ts';
 import { Somebody, type Json } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -17,7 +23,20 @@ const KILL_MS_MAX = 60_000;
 const TOPIC = 'message-events';
 
 describe('topics of a server that is killed under load', () => {
-  const server = new ServerUnderTest({ env: { PARLEY_REQUEST_RATE: '1000000' } });
+  const server = new ServerUnderTest({
+    env: { PARLEY_REQUEST_RATE: '1000000', PARLEY_WEBHOOK_PRIVATE: 'on' },
+  });
+  const posted: Event[] = [];
+  const receiver = createServer((request, response) => {
+    json(request).then(
+      (event) => {
+        posted.push(event as Event);
+        response.end();
+      },
+      // Its sender was killed in the middle of it.
+      () => response.destroy(),
+    );
+  });
   const acknowledged = new Set<string>();
   let token = '';
   let isOver = false;
@@ -25,8 +44,16 @@ describe('topics of a server that is killed under load', () => {
   before(async () => {
     await server.start();
     token = await serviceToken(server, 'events:read');
+    // A connection that it closed under a request would let later events pass that one.
+    receiver.keepAliveTimeout = 0;
+    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    await addWebhook(server, `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`, TOPIC);
   });
-  after(() => server.remove());
+  after(async () => {
+    await server.remove();
+    receiver.close();
+    receiver.closeAllConnections();
+  });
 
   /** Again until it is answered: the server may be dead. */
   async function answered<T extends object>(ask: () => Promise<T>): Promise<T> {
@@ -93,7 +120,14 @@ describe('topics of a server that is killed under load', () => {
     isOver = true;
     await Promise.all(talking);
     judge(await following);
-    judge(await follow('late', 'earliest'));
+    const late = await follow('late', 'earliest');
+    judge(late);
+    const idsOf = (events: readonly Event[]): ReadonlySet<string> =>
+      new Set(events.map(({ eventId }) => eventId));
+    const all = idsOf(late);
+    await until(() => idsOf(posted).size >= all.size, 'the webhook', KILLS * KILL_MS_MAX);
+    judge(posted);
+    assert.deepEqual(idsOf(posted), all);
     assert.ok(acknowledged.size > KILLS * PAIRS, `only ${acknowledged.size} messages`);
   });
 });

@@ -29,6 +29,15 @@ export async function serviceToken(server: ServerUnderTest, scope: string): Prom
   return String((JSON.parse(stdout) as Record<string, unknown>)['text']);
 }
 
+export async function addWebhook(
+  server: ServerUnderTest,
+  url: string,
+  topic: string,
+): Promise<void> {
+  const added = ['webhook', 'add', url, '--topic', topic, '--from', 'earliest'];
+  await run(process.execPath, [PARLEY, ...added, '--data-dir', server.dataDir]);
+}
+
 export class TopicReader {
   readonly #url: string;
   readonly #token: string;
