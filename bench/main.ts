@@ -1,8 +1,9 @@
 /** `npm run bench -- <scenario> [options]`: starts the server itself unless given a URL. */
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { capacity } from './capacity.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { medians } from './medians.ts';
-import type { BenchOptions, Report, Scenario } from './options.ts';
+import type { BenchOptions, Report } from './options.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { startCluster } from './cluster-process.ts';
 import { tlsSettings } from './tls.ts';
@@ -16,14 +17,12 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-type RunOptions = BenchOptions & { readonly runs: number };
+type RunOptions = BenchOptions & { readonly runs: number; readonly costs?: string };
 
 async function run(name: string, options: RunOptions): Promise<void> {
-  const scenario = SCENARIOS[name];
-  if (scenario === undefined) throw new TypeError(`no scenario ${name}`);
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
-    const report = await once(name, scenario, options);
+    const report = await once(name, options);
     reports.push(report);
     // Each run by itself, on standard error: the last line of standard output is the medians'.
     if (options.runs > 1) process.stderr.write(`${JSON.stringify(report)}\n`);
@@ -35,7 +34,11 @@ async function run(name: string, options: RunOptions): Promise<void> {
   say(JSON.stringify({ scenario: name, ...terms, options, ...report }));
 }
 
-async function once(name: string, scenario: Scenario, options: BenchOptions): Promise<Report> {
+async function once(name: string, options: RunOptions): Promise<Report> {
+  // It starts several clusters, one after the other.
+  if (name === 'capacity') return capacity(options, options.costs);
+  const scenario = SCENARIOS[name];
+  if (scenario === undefined) throw new TypeError(`no scenario ${name}`);
   const server = await serverFor(name, options);
   try {
     return await scenario(server, options);
@@ -51,6 +54,7 @@ function serverFor(name: string, { url, nodes, tls }: BenchOptions): Promise<Ser
   // The push service that is played is on this machine.
   const own = {
     push: { PARLEY_PUSH_PRIVATE: 'on' },
+    console: { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
   const settings = { ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
@@ -74,7 +78,7 @@ function oneOrMore(given: string): number {
 
 const program = new Command('bench')
   .description('Measures a Parley server; ends with one JSON line.')
-  .argument('<scenario>', [...Object.keys(SCENARIOS), 'k6'].join(', '))
+  .argument('<scenario>', [...Object.keys(SCENARIOS), 'capacity', 'k6'].join(', '))
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
   .option('--url <url>', 'a server that runs already (else one is started here)')
   .addOption(
@@ -98,6 +102,7 @@ const program = new Command('bench')
   .addOption(number('members', 500, 'members online (group)'))
   .addOption(number('megabytes', 1000, 'stored before it is copied (backup)'))
   .addOption(number('messages', 100_000, 'messages to search in, or to bring in (search, import)'))
+  .addOption(number('accounts', 100_000, 'accounts that an operator looks at (console)'))
   .addOption(number('connections', 10_000, 'idle connections (idle)'))
   .addOption(number('devices', 0, 'devices that come back at once; 0 = 2,000 (reconnect)'))
   .option('--tls', 'with TLS; needs openssl', false)
@@ -110,6 +115,7 @@ const program = new Command('bench')
   .addOption(number('processes', 1, 'generator processes'))
   .addOption(number('bytes', 1024, 'bytes of a message'))
   .addOption(number('runs', 1, 'runs, each on a server of its own; the line has their medians'))
+  .option('--costs <file>', 'of `parley capacity --save-costs`; else measured first (capacity)')
   .option('--no-marks', 'no delivered receipts')
   .addOption(
     new Option('--carrier <name>', 'what brings the frames (pairs, rate, single, group)')
@@ -121,7 +127,8 @@ const program = new Command('bench')
     if (name === 'k6') process.exitCode = await runK6(script, options, isGiven);
     else if (name === 'rate' && !isGiven('seconds'))
       await run(name, { ...options, seconds: RATE_SECONDS });
-    else if (name === 'failover' || name === 'rejoin') await run(name, { ...options, nodes: 3 });
+    else if (['failover', 'rejoin', 'capacity'].includes(name))
+      await run(name, { ...options, nodes: 3 });
     else await run(name, options);
   });
 

@@ -10,6 +10,7 @@ import { auditCommand } from './operator/audit-commands.ts';
 import { backupCommand, restoreCommand } from './operator/backup-commands.ts';
 import { botCommand } from './operator/bot-commands.ts';
 import { caCommand } from './operator/ca-commands.ts';
+import { capacityCommand } from './operator/capacity-command.ts';
 import { doctorCommand } from './operator/doctor-command.ts';
 import { exportCommand } from './operator/export-command.ts';
 import { importCommand } from './operator/import-command.ts';
@@ -92,6 +93,7 @@ async function main(): Promise<void> {
     clusterCommand(),
     statusCommand(),
     doctorCommand(),
+    capacityCommand(),
     nodeCommand(),
     joinCommand(),
     shardCommand(),

@@ -46,6 +46,7 @@ const LONG = [
   'tests/system/backup.sys.test.ts',
   'tests/system/backup-kills.sys.test.ts',
   'tests/system/bots.sys.test.ts',
+  'tests/system/capacity.sys.test.ts',
   'tests/system/conformance-run.sys.test.ts',
   'tests/system/containers.sys.test.ts',
   'tests/system/life.sys.test.ts',

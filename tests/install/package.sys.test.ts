@@ -79,6 +79,12 @@ describe('the packed server', () => {
     assert.deepEqual(missing, []);
   });
 
+  it('simulates a cluster with the costs that it brings along', () => {
+    const asked = ['--no', '--', 'parley', 'capacity', '--users', '1000', '--json'];
+    const said = execFileSync('npx', asked, { cwd: join(folder, 'opt/parley') }).toString();
+    assert.equal((JSON.parse(said) as { nodes: number }).nodes, 1);
+  });
+
   async function startsTwice(start: string, env: Record<string, string>): Promise<void> {
     const { HOME = '', PATH = '' } = process.env;
     await talksAndSurvivesKill({

@@ -1,0 +1,178 @@
+/**
+ * Judges the model of `parley capacity`. Its costs are measured by that command; then it predicts loads that it was not
+ * fitted on, made by the generators here on clusters with the usual settings.
+ */
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { makeGroup, makeUsers, type Account } from './accounts.ts';
+import { startCluster } from './cluster-process.ts';
+import { round, runLoads, type Figures } from './fleet.ts';
+import type { SendLoad } from './load.ts';
+import type { BenchOptions, Report } from './options.ts';
+import { direct, sendLoad } from './send-load.ts';
+import type { ServerUnderLoad } from './server-process.ts';
+
+interface Case {
+  /** 0 = as fast as answers come. */
+  readonly rate: number;
+  /** 2 = directs. */
+  readonly members: number;
+  readonly marks: boolean;
+}
+
+interface ClusterCases {
+  readonly nodes: number;
+  readonly hasSearch: boolean;
+  readonly cases: readonly Case[];
+}
+
+interface Predicted {
+  readonly nodeCores: number;
+  readonly messagesPerSecondMax: number;
+  readonly p99Ms: number | null;
+}
+
+interface Compared {
+  readonly measured: number;
+  readonly predicted: number | null;
+  /** Of the prediction, as a share of what was measured. */
+  readonly error: number | null;
+}
+
+const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
+const PEOPLE = 300;
+const DIRECTS_EACH = 8;
+const GROUPS = 60;
+const ERROR_MAX = 0.2;
+const CLUSTERS: readonly ClusterCases[] = [
+  {
+    nodes: 3,
+    hasSearch: false,
+    cases: [
+      { rate: 0, members: 2, marks: true },
+      { rate: 2000, members: 2, marks: false },
+      { rate: 700, members: 2, marks: true },
+      { rate: 200, members: 30, marks: false },
+    ],
+  },
+  { nodes: 3, hasSearch: true, cases: [{ rate: 150, members: 2, marks: true }] },
+  { nodes: 5, hasSearch: false, cases: [{ rate: 400, members: 2, marks: true }] },
+];
+
+/** `given`: a file of `parley capacity --save-costs`; without one they are measured first. */
+export async function capacity(options: BenchOptions, given: string | undefined): Promise<Report> {
+  const folder = mkdtempSync(join(tmpdir(), 'parley-bench-'));
+  try {
+    const costs = given ?? join(folder, 'costs.json');
+    if (given === undefined) await parley(['--save-costs', costs, '--directory', folder]);
+    const runs: Record<string, Readonly<Record<string, Compared>>> = {};
+    for (const cluster of CLUSTERS)
+      for (const [one, figures] of await measured(cluster, options))
+        runs[nameOf(cluster, one)] = await compared({ cluster, one, figures, costs });
+    const all = Object.values(runs).flatMap((run) => Object.values(run));
+    const near = all.filter(({ error }) => error !== null && Math.abs(error) <= ERROR_MAX);
+    return { ...runs, figures: all.length, within20Percent: near.length };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function nameOf({ nodes, hasSearch }: ClusterCases, { rate, members, marks }: Case): string {
+  const load = `${rate === 0 ? 'all it takes' : `${rate}/s`} to ${members === 2 ? 'directs' : `groups of ${members}`}`;
+  return `${nodes} nodes, ${load}${marks ? ', marks' : ''}${hasSearch ? ', search' : ''}`;
+}
+
+async function measured(
+  { nodes, hasSearch, cases }: ClusterCases,
+  options: BenchOptions,
+): Promise<readonly (readonly [Case, Figures])[]> {
+  const server = await startCluster(hasSearch ? {} : { PARLEY_FEATURES_OFF: 'search' }, nodes);
+  try {
+    const users = await makeUsers(server.url, 'model', PEOPLE);
+    const senders = users.map((_, user) => ({
+      user,
+      targets: Array.from({ length: DIRECTS_EACH }, (_, k) =>
+        direct(users[(user + k + 1) % PEOPLE]),
+      ),
+    }));
+    const load = { ...sendLoad(options, server), users, senders };
+    // First messages cost more, and the model knows none.
+    const first = { ...load, window: 1, sendsMax: DIRECTS_EACH };
+    await runLoads(server, [first], { warmSeconds: 0, seconds: 60 });
+    const timing = { warmSeconds: options.warm, seconds: options.seconds };
+    const runs: (readonly [Case, Figures])[] = [];
+    for (const one of cases) {
+      const { rate, members, marks } = one;
+      const groups = members > 2 && { senders: await groupsOf(server, users, members) };
+      const paced = { ratePerSecond: rate, window: rate === 0 ? 2 : 0 };
+      runs.push([one, await runLoads(server, [{ ...load, ...groups, ...paced, marks }], timing)]);
+    }
+    return runs;
+  } finally {
+    await server.stop();
+  }
+}
+
+async function groupsOf(
+  server: ServerUnderLoad,
+  users: readonly Account[],
+  members: number,
+): Promise<SendLoad['senders']> {
+  const senders = [];
+  for (let user = 0; user < PEOPLE; user += PEOPLE / GROUPS) {
+    const all = [...users, ...users].slice(user, user + members);
+    senders.push({ user, targets: [await makeGroup(server.url, all)] });
+  }
+  return senders;
+}
+
+async function compared(run: {
+  readonly cluster: ClusterCases;
+  readonly one: Case;
+  readonly figures: Figures;
+  readonly costs: string;
+}): Promise<Readonly<Record<string, Compared>>> {
+  const { cluster, one, figures, costs } = run;
+  // The nodes share this machine with the generator, so each has a part of what that leaves.
+  const cores = (availableParallelism() - figures.generatorCores) / cluster.nodes;
+  const inputs = {
+    costs,
+    users: PEOPLE,
+    online: '100%',
+    peak: 1,
+    'messages-per-day': Math.max(1, figures.sendsPerSecond) * 86_400,
+    'group-share': one.members > 2 ? 1 : 0,
+    'group-members': one.members,
+    marks: Number(one.marks),
+    nodes: cluster.nodes,
+    shards: 16,
+    cores: round(cores),
+    'round-trip': 0,
+  };
+  const flags = Object.entries(inputs).map(([name, value]) => `--${name}=${value}`);
+  const said = await parley([...flags, ...(cluster.hasSearch ? [] : ['--no-search']), '--json']);
+  const predicted = JSON.parse(said) as Predicted;
+  // At full load the cores are given, and the delay is that of the queue which the generator keeps.
+  if (one.rate === 0)
+    return { sendsPerSecond: beside(figures.sendsPerSecond, predicted.messagesPerSecondMax) };
+  return {
+    coresPerNode: beside(figures.coresPerNode, predicted.nodeCores),
+    p99Ms: beside(figures.endToEndMs.p99, predicted.p99Ms),
+  };
+}
+
+function beside(measured: number, predicted: number | null): Compared {
+  return {
+    measured,
+    predicted,
+    error: predicted === null ? null : round(predicted / measured - 1),
+  };
+}
+
+async function parley(flags: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(process.execPath, [PARLEY, 'capacity', ...flags])).stdout;
+}

@@ -1,0 +1,61 @@
+/** The real runs on one, two and three nodes from which costs are found. */
+import { availableParallelism, cpus } from 'node:os';
+import { busyShareOf, type Run, type Runs } from './fit.ts';
+import { USUAL_HABITS } from './habits.ts';
+import { withTrial, type Step } from './trial.ts';
+import { failed } from './trial-device.ts';
+import type { TrialPlace } from './trial-nodes.ts';
+
+const SECONDS = 3;
+/** Nodes that get all the messages they take fill at least this much of a thread or of the processor. */
+const FULL_SHARE_MIN = 0.5;
+/** Not measured: the code of nodes is compiled while they run. */
+const WARMING: Step = { messagesPerSecond: Infinity, groupShare: 0.1, marks: 1, seconds: 2 };
+/** They differ in one thing at a time, so that its cost can be told from the others. */
+const STEPS: readonly Step[] = [
+  { messagesPerSecond: Infinity, groupShare: 0, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: Infinity, groupShare: 0, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 1200, groupShare: 0, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 400, groupShare: 1, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 100, groupShare: 1, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: 300, groupShare: 0, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: 0, groupShare: 0, marks: 0, seconds: 2 },
+];
+/** In which the index takes the first messages of all conversations. */
+const INDEXING: Step = { messagesPerSecond: 100, groupShare: 0, marks: 1, seconds: 5 };
+const SEARCHED: readonly Step[] = [0, 100, 400, 1000].map((messagesPerSecond) => ({
+  ...INDEXING,
+  messagesPerSecond,
+  seconds: SECONDS,
+}));
+
+export function machineName(): string {
+  return `${cpus()[0]?.model.trim() ?? 'unknown processor'}, ${availableParallelism()} cores`;
+}
+
+export async function calibrate(place: TrialPlace, say: (line: string) => void): Promise<Runs> {
+  const { groupMembers } = USUAL_HABITS;
+  const runsOf = (nodes: number, hasSearch: boolean, steps: readonly Step[]): Promise<Run[]> =>
+    withTrial(place, { nodes, hasSearch, groupMembers }, async (run) => {
+      await run(hasSearch ? INDEXING : WARMING);
+      const runs: Run[] = [];
+      for (const step of steps) {
+        const one = await run(step);
+        const isEmpty = one.messagesPerSecond === 0 && step.messagesPerSecond > 0;
+        if (isEmpty || (one.refusal !== '' && step.messagesPerSecond < Infinity))
+          throw failed(`this machine is too busy (messages got ${one.refusal || 'no answer'})`);
+        runs.push(one);
+      }
+      return runs;
+    });
+  const runs: Run[] = [];
+  for (const [i, name] of ['one node', 'two nodes', 'three nodes'].entries()) {
+    say(`Measuring ${name}.`);
+    runs.push(...(await runsOf(i + 1, false, STEPS)));
+  }
+  const isHeldBack = runs.some((run) => !run.isPaced && busyShareOf(run) < FULL_SHARE_MIN);
+  if (isHeldBack) say('Other work or a slow disk held the nodes back: these costs are unsure.');
+  const machine = `${machineName()}${isHeldBack ? ' (held back by other work or the disk: unsure)' : ''}`;
+  say('Measuring search.');
+  return { machine, runs, withSearch: await runsOf(1, true, SEARCHED) };
+}

@@ -1,0 +1,257 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'mocha';
+import { seededRandom } from '../../core/testing/seeded-random.ts';
+import { coresFor, costsIn, shippedCostsFile, type Costs } from './costs.ts';
+import { fitCosts, type Run, type Runs } from './fit.ts';
+import { USUAL_HABITS, type Mix } from './habits.ts';
+import { planFor, type Question } from './plan.ts';
+import { climb, fitting, judged, type Facts, type Tried } from './this-machine.ts';
+import { trafficOf } from './traffic.ts';
+import { byPart, searchWorkOf, sumOf, workOf } from './work.ts';
+
+/** Simulations take a moment, and far longer on a busy machine. */
+const BUSY_MS = 120_000;
+const DIRECTS: Mix = { groupShare: 0, groupMembers: 10, marks: 0 };
+/** Made up, so that no test here depends on a measurement. */
+const COSTS: Costs = {
+  machine: 'made up',
+  gatherMs: 2,
+  unitUs: {
+    gateway: { seconds: 2000, turns: 100, slabs: 20, messages: 15, deliveries: 8, marks: 10 },
+    store: { seconds: 9000, turns: 150, slabs: 10, messages: 30, copies: 20, marks: 8 },
+    nodes: { seconds: 3000, turns: 50, slabs: 30, messages: 5, marks: 1 },
+    main: { seconds: 9000 },
+    rest: { seconds: 5000, turns: 100, messages: 20 },
+    database: { seconds: 1000 },
+  },
+  searchUs: byPart((part) => ({ seconds: 0, messages: part === 'main' ? 200 : 0 })),
+  calmP99Ms: [10, 15, 20],
+};
+const QUESTION: Question = {
+  users: 1000,
+  habits: { ...USUAL_HABITS, ...DIRECTS, onlineShare: 0.01, hasSearch: false },
+  machine: {
+    cores: 8,
+    memoryBytes: 64e9,
+    diskBytes: undefined,
+    connectionsMax: 100_000,
+    roundTripMs: 0,
+  },
+  replicas: 3,
+  nodes: undefined,
+  shards: undefined,
+  costs: COSTS,
+};
+
+function near(value: number, wanted: number, share = 1e-9): void {
+  assert.ok(Math.abs(value - wanted) <= wanted * share, `${value} is not near ${wanted}`);
+}
+
+describe('the traffic of a simulated cluster', function () {
+  this.timeout(BUSY_MS);
+
+  it('a message is led once, held by its replicas, and reaches all members, whatever the cluster', () => {
+    const random = seededRandom(7);
+    const below = (count: number): number => Math.floor(random.unit() * count);
+    for (let seed = 0; seed < 8; seed++) {
+      const [nodes, shards, groupMembers] = [3 + below(60), 2 ** below(9), 2 + below(40)];
+      const mix = { groupShare: 0.5, groupMembers, marks: 2 };
+      const { stores, deliveries } = trafficOf({ nodes, shards, replicas: 3 }, mix, seed);
+      const sum = (of: (store: (typeof stores)[number]) => number): number => sumOf(stores, of);
+      near(
+        sum(({ led }) => led.messages),
+        1,
+      );
+      near(
+        sum(({ led }) => led.marks),
+        groupMembers,
+      );
+      // The first shard is on every node.
+      near(
+        sum(({ held }) => held.messages),
+        (3 * (shards - 1) + nodes) / shards,
+      );
+      near(deliveries, (2 + groupMembers) / 2);
+    }
+  });
+
+  it('a row goes once to each gateway that has a member, as chance has it', () => {
+    for (const nodes of [1, 3, 30, 1000]) {
+      const mix = { groupShare: 1, groupMembers: 20, marks: 0 };
+      const { stores } = trafficOf({ nodes, shards: 16, replicas: 3 }, mix);
+      near(
+        sumOf(stores, ({ rows }) => rows),
+        nodes * (1 - (1 - 1 / nodes) ** 20),
+        0.03,
+      );
+    }
+  });
+
+  it('a mark is told to its maker, and in a direct to the other one too', () => {
+    const receipts = (groupShare: number): number | undefined =>
+      trafficOf({ nodes: 1, shards: 1, replicas: 1 }, { groupShare, groupMembers: 2, marks: 1 })
+        .stores[0]?.receipts;
+    assert.deepEqual([receipts(0), receipts(1)], [2, 1]);
+  });
+
+  it('is the same for the same seed', () => {
+    const of = (seed: number): unknown =>
+      trafficOf({ nodes: 9, shards: 64, replicas: 3 }, USUAL_HABITS, seed);
+    assert.deepEqual(of(1), of(1));
+    assert.notDeepEqual(of(1), of(2));
+  });
+});
+
+describe('fitting costs to runs', function () {
+  this.timeout(BUSY_MS);
+
+  function runOf(nodes: number, messagesPerSecond: number, mix: Mix, hasSearch = false): Run {
+    const shape = { nodes, shards: 16, replicas: Math.min(nodes, 3) };
+    const demand = { messagesPerSecond, connections: 200 };
+    const works = workOf(trafficOf(shape, mix), demand, COSTS.gatherMs);
+    const search = hasSearch ? searchWorkOf(shape, demand) : {};
+    const cores = byPart(
+      (part) =>
+        sumOf(works, (work) => coresFor(work[part], COSTS.unitUs[part])) / nodes +
+        coresFor(search, COSTS.searchUs[part]),
+    );
+    return { shape, mix, ...demand, cores, isPaced: true, coresLeft: 100, p99Ms: 10 };
+  }
+
+  it('finds costs by which a larger cluster than was run is predicted', () => {
+    const runs = [1, 2, 3].flatMap((nodes) => [
+      ...[0, 300, 6000].map((rate) => runOf(nodes, rate, DIRECTS)),
+      runOf(nodes, 2000, { ...DIRECTS, marks: 1 }),
+      runOf(nodes, 400, { ...DIRECTS, groupShare: 1 }),
+    ]);
+    const withSearch = [0, 500].map((rate) => runOf(1, rate, DIRECTS, true));
+    const costs = fitCosts({ machine: 'made up', runs, withSearch });
+    assert.equal(costs.gatherMs, COSTS.gatherMs);
+    const asked = { ...QUESTION, users: 2e6, nodes: 8, habits: USUAL_HABITS };
+    near(planFor({ ...asked, costs }).nodeCores, planFor(asked).nodeCores, 0.05);
+  });
+
+  it('the costs that come with Parley follow from the runs beside them', () => {
+    const text = readFileSync(shippedCostsFile(), 'utf8');
+    const [shipped, found] = [costsIn(text, ''), fitCosts(JSON.parse(text) as Runs)];
+    assert.deepEqual(found, shipped);
+  });
+
+  it('a file of something else is refused with what it lacks', () => {
+    assert.throws(() => costsIn('{', 'a.json'), /a\.json holds no costs: it is not JSON/);
+    assert.throws(() => costsIn('null', 'a.json'), /gatherMs is not a number/);
+    const wrong = { ...COSTS, unitUs: { ...COSTS.unitUs, store: { seconds: 0, turns: -1 } } };
+    assert.throws(() => costsIn(JSON.stringify(wrong), 'a.json'), /unitUs\.store\.turns is not/);
+  });
+});
+
+describe('a plan', function () {
+  this.timeout(BUSY_MS);
+
+  it('has the fewest nodes that do, and space for just as many users as it says', () => {
+    assert.equal(planFor(QUESTION).nodes, 1);
+    const asked = { ...QUESTION, users: 25e6 };
+    const { nodes, fits, usersMax } = planFor(asked);
+    assert.ok(fits && nodes > 3);
+    assert.equal(planFor({ ...asked, nodes: nodes - 1 }).fits, false);
+    assert.equal(planFor({ ...asked, nodes, users: usersMax }).fits, true);
+    assert.equal(planFor({ ...asked, nodes, users: usersMax + 1 }).fits, false);
+  });
+
+  it('more cores do not help a full thread, and ten times the nodes do not take ten times as much', () => {
+    const most = (nodes: number, cores: number): number =>
+      planFor({ ...QUESTION, nodes, machine: { ...QUESTION.machine, cores } }).messagesPerSecondMax;
+    assert.ok(most(3, 1) < most(3, 8));
+    assert.equal(most(3, 8), most(3, 64));
+    assert.ok(most(12, 8) > most(3, 8));
+    assert.ok(most(120, 8) < 5 * most(12, 8));
+  });
+
+  it('1,000 nodes are simulated, cannot be built, and most of them would lead nothing', () => {
+    const plan = planFor({ ...QUESTION, nodes: 1000 });
+    assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 256]);
+    assert.equal(plan.leadingNothing, 1000 - 256);
+  });
+
+  it('no number of nodes holds fifty million connections: each store knows them all', () => {
+    const habits = { ...QUESTION.habits, onlineShare: 1, messagesEach: 0.01 };
+    const machine = { ...QUESTION.machine, connectionsMax: 1e7, memoryBytes: 1e12, cores: 64 };
+    const plan = planFor({ ...QUESTION, users: 50e6, habits, machine });
+    assert.deepEqual([plan.fits, plan.limit], [false, 'routes']);
+    assert.ok(plan.usersMax < 50e6 && plan.nodes <= 255);
+  });
+
+  it('disks hold each replica with space to spare, and small ones ask for more nodes', () => {
+    const asked = { ...QUESTION, users: 1e6 };
+    const stored = 1e6 * 40 * 365 * 330;
+    near(planFor({ ...asked, nodes: 3 }).diskBytes, stored / 0.7, 0.001);
+    const plan = planFor({ ...asked, machine: { ...asked.machine, diskBytes: 2e12 } });
+    assert.deepEqual([plan.fits, plan.limit], [true, 'disk']);
+    assert.ok(plan.nodes * 2e12 > (3 * stored) / 0.7);
+  });
+
+  it('P99 rises with the load and the way between nodes, and there is none beyond full', () => {
+    const p99 = (users: number, roundTripMs = 0): number | null =>
+      planFor({ ...QUESTION, users, nodes: 3, machine: { ...QUESTION.machine, roundTripMs } })
+        .p99Ms;
+    near((p99(1000, 10) ?? 0) - (p99(1000) ?? 0), 20, 0.02);
+    assert.ok((p99(5e6) ?? 0) > (p99(1000) ?? Infinity));
+    assert.equal(p99(1e9), null);
+  });
+});
+
+describe('measuring a machine', () => {
+  const MACHINE: Facts = {
+    name: 'made up',
+    cores: 4,
+    memoryBytes: 64e9,
+    diskFreeBytes: 1e14,
+    connectionsMax: 1e7,
+    openFilesMax: 1e7,
+  };
+
+  function triedAt(rate: number, store: number, p99Ms = 5): Tried {
+    const run = {
+      shape: { nodes: 1, shards: 16, replicas: 1 },
+      ...{ mix: DIRECTS, connections: 200, messagesPerSecond: rate, isPaced: true, refusal: '' },
+      ...{ cores: byPart((part) => (part === 'store' ? store : 0)), coresLeft: 4, p99Ms },
+    };
+    return judged(run, rate, MACHINE.cores);
+  }
+
+  it('answers with a rate that was carried, close below what was too much, and names that thread', async () => {
+    for (const most of [120, 1500, 9000]) {
+      const tried = await climb((rate) =>
+        Promise.resolve(triedAt(rate, 0.7 * (rate / most) ** 0.5)),
+      );
+      const { carried, limit, users } = fitting(tried, MACHINE, USUAL_HABITS);
+      const rate = carried?.messagesPerSecond ?? 0;
+      assert.ok(rate <= most && rate > most * 0.85, `${rate} of ${most}`);
+      assert.equal(limit, 'store');
+      near(users, (rate * 86_400) / 3 / 40, 0.0001);
+    }
+  });
+
+  it('promises nobody where all messages are late', async () => {
+    const tried = await climb((rate) => Promise.resolve(triedAt(rate, 0.1, 900)));
+    const { carried, limit, users } = fitting(tried, MACHINE, USUAL_HABITS);
+    assert.deepEqual([carried, limit, users], [null, 'delay', 0]);
+  });
+
+  it('names what else is scarcer', () => {
+    const limitOf = (facts: Partial<Facts>): readonly unknown[] => {
+      const { limit, users } = fitting(
+        [triedAt(1000, 0.5)],
+        { ...MACHINE, ...facts },
+        USUAL_HABITS,
+      );
+      return [limit, users];
+    };
+    assert.deepEqual(limitOf({}), ['trial', 720_000]);
+    assert.deepEqual(limitOf({ connectionsMax: 1000 }), ['connections', 5000]);
+    assert.deepEqual(limitOf({ openFilesMax: 1024 }), ['files', 120]);
+    assert.deepEqual(limitOf({ diskFreeBytes: 1e9 }), ['disk', 0]);
+    assert.equal(limitOf({ memoryBytes: 1.6e9 })[0], 'memory');
+  });
+});

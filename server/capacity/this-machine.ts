@@ -1,0 +1,154 @@
+/**
+ * How many people fit on this machine. No model is asked: a server of the trial gets more and more messages, and the
+ * answer is the most that it was seen to carry with something to spare.
+ */
+import { readFileSync, statfsSync } from 'node:fs';
+import { availableParallelism, totalmem } from 'node:os';
+import { machineName } from './calibration.ts';
+import { rounded } from './fit.ts';
+import {
+  LOG_BYTES,
+  SIZES,
+  USED_SHARE_MAX,
+  peakRateEach,
+  storedBytesEach,
+  type Habits,
+} from './habits.ts';
+import type { Limit } from './plan.ts';
+import { withTrial, type TrialRun } from './trial.ts';
+import type { TrialPlace } from './trial-nodes.ts';
+import { PARTS, sumOf } from './work.ts';
+
+/** `delay`: messages were late or refused. `trial`: it ended before it met a limit. */
+export type MachineLimit = Limit | 'files' | 'delay' | 'trial';
+
+export interface Facts {
+  readonly name: string;
+  readonly cores: number;
+  readonly memoryBytes: number;
+  readonly diskFreeBytes: number;
+  readonly connectionsMax: number;
+  readonly openFilesMax: number;
+}
+
+export interface Tried {
+  readonly offeredPerSecond: number;
+  readonly messagesPerSecond: number;
+  readonly p99Ms: number;
+  /** Of the server with its database. */
+  readonly cores: number;
+  /** The limit that was nearest, and how much of it was used. Above 1 it was passed. */
+  readonly limit: MachineLimit;
+  readonly used: number;
+}
+
+export interface Fitting {
+  readonly users: number;
+  readonly limit: MachineLimit;
+  /** How many each limit alone lets in, the lowest first. */
+  readonly limits: readonly { readonly limit: MachineLimit; readonly users: number }[];
+  /** Null = no rate was carried. */
+  readonly carried: Tried | null;
+  readonly tried: readonly Tried[];
+  readonly machine: Facts;
+}
+
+/** From sender to receiver. */
+const P99_MS_MAX = 100;
+const FIRST_RATE = 200;
+const STEPS_MAX = 6;
+const STEP_SECONDS = 3;
+/** In which code is compiled, and the index takes the first messages of all conversations. */
+const WARM_SECONDS = 5;
+/** Steps end when what was carried and what was not are this close. */
+const CLOSE_ENOUGH = 1.15;
+const GROWTH_MAX = 4;
+/** For the store, the database and the program itself. */
+const OWN_FILES = 1000;
+
+export async function measureMachine(
+  place: TrialPlace,
+  { habits, connectionsMax }: { readonly habits: Habits; readonly connectionsMax: number },
+  told: (tried: Tried) => void,
+): Promise<Fitting> {
+  const { bavail, bsize } = statfsSync(place.directory);
+  const [, files] = /^Max open files +(\d+)/m.exec(limitsText()) ?? [];
+  const machine = {
+    name: machineName(),
+    cores: availableParallelism(),
+    memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
+    diskFreeBytes: bavail * bsize,
+    connectionsMax,
+    openFilesMax: Number(files ?? Number.MAX_SAFE_INTEGER),
+  };
+  const { groupShare, marks } = habits;
+  const tried = await withTrial(place, { ...habits, nodes: 1 }, async (run) => {
+    await run({ groupShare, marks, messagesPerSecond: FIRST_RATE, seconds: WARM_SECONDS });
+    return climb(async (messagesPerSecond) => {
+      const ran = await run({ groupShare, marks, messagesPerSecond, seconds: STEP_SECONDS });
+      const one = judged(ran, messagesPerSecond, machine.cores);
+      told(one);
+      return one;
+    });
+  });
+  return fitting(tried, machine, habits);
+}
+
+/** Only Linux has it, and the trial says so elsewhere. */
+function limitsText(): string {
+  return process.platform === 'linux' ? readFileSync('/proc/self/limits', 'utf8') : '';
+}
+
+export function judged(run: TrialRun, offeredPerSecond: number, machineCores: number): Tried {
+  const { cores, messagesPerSecond, p99Ms } = run;
+  const all = sumOf(PARTS, (part) => cores[part]);
+  const shares: readonly (readonly [MachineLimit, number])[] = [
+    ['gateway', cores.gateway / USED_SHARE_MAX],
+    ['store', cores.store / USED_SHARE_MAX],
+    ['main', cores.main / USED_SHARE_MAX],
+    ['cores', all / machineCores / USED_SHARE_MAX],
+  ];
+  const [busiest, share] = shares.reduce((most, one) => (one[1] > most[1] ? one : most));
+  const isBehind = messagesPerSecond * CLOSE_ENOUGH < offeredPerSecond || !run.isPaced;
+  // A full processor is the cause of late messages, and so it is named first.
+  const isLate = share <= 1 && (isBehind || p99Ms > P99_MS_MAX);
+  const [limit, used] = isLate ? (['delay', CLOSE_ENOUGH] as const) : [busiest, share];
+  return { offeredPerSecond, messagesPerSecond, p99Ms, cores: rounded(all), limit, used };
+}
+
+/** Rises until a rate is too much, then halves the distance between that and the highest that was not. */
+export async function climb(step: (perSecond: number) => Promise<Tried>): Promise<Tried[]> {
+  const tried: Tried[] = [];
+  let [carried, tooMuch, next] = [0, Infinity, FIRST_RATE];
+  while (tried.length < STEPS_MAX && carried * CLOSE_ENOUGH < tooMuch) {
+    const one = await step(next);
+    tried.push(one);
+    if (one.used <= 1) carried = next;
+    else tooMuch = next;
+    // A message gets cheaper as they become more, so the rate may rise by more than what is left.
+    const growth = Math.min(GROWTH_MAX, Math.max(CLOSE_ENOUGH, one.used ** -2));
+    next = Math.ceil(tooMuch === Infinity ? next * growth : (carried + tooMuch) / 2);
+  }
+  return tried;
+}
+
+export function fitting(tried: readonly Tried[], machine: Facts, habits: Habits): Fitting {
+  const carried = tried.findLast(({ used }) => used <= 1) ?? null;
+  const { onlineShare } = habits;
+  const onlineBytes = (SIZES.connectionBytes + SIZES.routeBytes) / USED_SHARE_MAX;
+  const diskBytes = (machine.diskFreeBytes - LOG_BYTES) * USED_SHARE_MAX;
+  const each: readonly (readonly [MachineLimit, number])[] = [
+    [
+      tried.findLast(({ used }) => used > 1)?.limit ?? 'trial',
+      (carried?.messagesPerSecond ?? 0) / peakRateEach(habits),
+    ],
+    ['connections', machine.connectionsMax / onlineShare],
+    ['files', (machine.openFilesMax - OWN_FILES) / onlineShare],
+    ['memory', (machine.memoryBytes - SIZES.nodeBytes) / onlineBytes / onlineShare],
+    ['disk', diskBytes / storedBytesEach(habits)],
+  ];
+  const limits = each
+    .map(([limit, users]) => ({ limit, users: Math.max(0, Math.floor(users)) }))
+    .toSorted((a, b) => a.users - b.users);
+  return { ...(limits[0] as (typeof limits)[number]), limits, carried, tried, machine };
+}

@@ -1,0 +1,170 @@
+/**
+ * Real nodes for a trial, on loopback, with a database, a key and a folder of their own. They know nothing of the
+ * settings of any server here, so they reach none of its data or services.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError } from '../../core/errors.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { CONFIG_TABLE } from '../config-table.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../embedded-postgres.ts';
+import { LOOPBACK, nodePorts, type NodePorts } from '../local-cluster/node-ports.ts';
+import { NodeProcess } from '../local-cluster/node-process.ts';
+import { postgresProcessesOn } from '../postmaster.ts';
+import { REAL_RANDOM } from '../real-time.ts';
+import { THREAD_TIME } from '../thread-time.ts';
+import type { Shape } from './traffic.ts';
+import { THREADS, byPart, sumOf, type Part } from './work.ts';
+
+export interface TrialPlace {
+  /** A folder is made in this one, and removed. */
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+export interface NodeAddress {
+  readonly url: string;
+  readonly webSocketUrl: string;
+}
+
+/** Cheap passwords, and no limits that are for people. */
+const SETTINGS = {
+  PARLEY_WS_PORT: '0',
+  PARLEY_LOG_LEVEL: 'warn',
+  PARLEY_PASSWORD_MEMORY_KIB: '64',
+  PARLEY_RATE_LIMITS: 'off',
+  PARLEY_FRAME_RATE: '1000000',
+  PARLEY_FRAME_BURST: '1000000',
+  PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
+  PARLEY_WAL_RESERVE_BYTES: '1048576',
+  // A run of a few seconds has to pay for its own flushes.
+  PARLEY_FLUSH_INTERVAL_MS: '3000',
+  UV_THREADPOOL_SIZE: '16',
+};
+const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;
+const START_MS_MAX = 180_000;
+const ANSWER_MS_MAX = 30_000;
+const STOP_MS = 6000;
+const LOOK_MS = 50;
+/** A thread that is too busy to tell is left out of the page. */
+const READINGS_MAX = 10;
+const TICKS_PER_SECOND = 100;
+
+export class TrialNodes {
+  readonly shape: Shape;
+  readonly addresses: NodeAddress[] = [];
+  readonly #place: TrialPlace;
+  readonly #hasSearch: boolean;
+  #root = '';
+  #postgres: EmbeddedPostgres | undefined;
+  #processes: readonly NodeProcess[] = [];
+  #failure: ParleyError | undefined;
+
+  constructor(place: TrialPlace, { nodes, hasSearch }: { nodes: number; hasSearch: boolean }) {
+    const replicas = Math.min(nodes, CONFIG_TABLE.clusterReplicas.default);
+    this.shape = { nodes, shards: CONFIG_TABLE.shards.default, replicas };
+    this.#place = place;
+    this.#hasSearch = hasSearch;
+  }
+
+  /** `stop` must follow, also if this fails. */
+  async start(): Promise<void> {
+    if (process.platform !== 'linux' || typeof process.threadCpuUsage !== 'function')
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        'measuring needs Linux, and Node 22.19 or newer',
+      );
+    this.#root = mkdtempSync(join(this.#place.directory, 'parley-capacity-'));
+    const keyFile = join(this.#root, 'key');
+    openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    this.#postgres = new EmbeddedPostgres({ dataDir: this.#root, orphanLingerMs: STOP_MS });
+    const postgresUrl = postgresUrlOf(await this.#postgres.start());
+    const ports = await nodePorts(this.shape.nodes);
+    const peers = ports.map((one, i) => `${i + 1}=${LOOPBACK}:${one.peers}`);
+    const foreign = Object.entries(process.env).filter(([name]) => !/^(PARLEY|OTEL)_/.test(name));
+    const env = {
+      ...Object.fromEntries(foreign),
+      ...SETTINGS,
+      PARLEY_KEY_FILE: keyFile,
+      PARLEY_POSTGRES_URL: postgresUrl,
+      PARLEY_MEDIA_DIR: join(this.#root, 'media'),
+      ...(peers.length > 1 && { PARLEY_CLUSTER_NODES: peers.join(',') }),
+      ...(!this.#hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
+    };
+    this.#processes = ports.map((one, i) => this.#node(i + 1, one, env));
+    for (const node of this.#processes) node.start();
+    const untilMs = performance.now() + START_MS_MAX;
+    while (this.addresses.length < this.shape.nodes) {
+      this.check();
+      if (performance.now() > untilMs)
+        throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server did not start in time');
+      await sleep(LOOK_MS);
+    }
+  }
+
+  /** Throws if the trial was interrupted, or a node has ended. */
+  check(): void {
+    this.#place.signal.throwIfAborted();
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** Processor time so far, of all nodes together. */
+  async cpuSeconds(): Promise<Record<Part, number>> {
+    const nodes = await Promise.all(this.addresses.map(({ url }) => this.#secondsOf(url)));
+    const database = sumOf(postgresProcessesOn(join(this.#root, 'postgres')), processSeconds);
+    return { ...byPart((part) => sumOf(nodes, (node) => node[part])), database };
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#processes.map((node) => node.stop(STOP_MS)));
+    await this.#postgres?.stop(STOP_MS);
+    if (this.#root !== '') rmSync(this.#root, { recursive: true, force: true });
+  }
+
+  #node(id: number, ports: NodePorts, env: Record<string, string | undefined>): NodeProcess {
+    const logFile = join(this.#root, `node-${id}.log`);
+    const own = {
+      PARLEY_NODE_ID: String(id),
+      PARLEY_DATA_DIR: join(this.#root, `node-${id}`),
+      PARLEY_HTTP_PORT: String(ports.http),
+      PARLEY_GRPC_PORT: String(ports.grpc),
+    };
+    const say = (line: string): void => {
+      const [, url, webSocketUrl = ''] = SERVES.exec(line) ?? [];
+      if (url !== undefined) return void this.addresses.push({ url, webSocketUrl });
+      const last = readFileSync(logFile, 'utf8').trim().split('\n').at(-1) ?? '';
+      const why = last === '' ? 'it was killed' : last;
+      this.#failure ??= new ParleyError('BACKEND_UNAVAILABLE', `the trial’s server ended: ${why}`);
+    };
+    return new NodeProcess({ id, flags: [], env: { ...env, ...own }, logFile, say });
+  }
+
+  async #secondsOf(url: string): Promise<Record<Part, number>> {
+    for (let reading = 0; reading < READINGS_MAX; reading++) {
+      const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+      const lines = (await (await fetch(`${url}/metrics`, { signal })).text()).split('\n');
+      const valueOf = (name: string): number =>
+        Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
+      const ofThread = (thread: string): number =>
+        thread === 'nodes' && this.shape.nodes === 1
+          ? 0
+          : valueOf(`${THREAD_TIME}{thread="${thread}"}`);
+      const rest = valueOf('parley_process_process_cpu_seconds_total') - sumOf(THREADS, ofThread);
+      if (!Number.isNaN(rest)) return { ...byPart(ofThread), rest, database: 0 };
+    }
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server is too busy to be measured');
+  }
+}
+
+/** proc(5): user and system time, also of children that have ended. */
+function processSeconds(pid: number): number {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return sumOf(fields.slice(11, 15), Number) / TICKS_PER_SECOND;
+  } catch {
+    // It has ended, and its parent has its time.
+    return 0;
+  }
+}

@@ -1,0 +1,236 @@
+/** People who write to each other on the nodes of a trial, and what that takes. */
+import { availableParallelism } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { rounded, type Run } from './fit.ts';
+import { TRIAL_MESSAGE_BYTES, type Mix } from './habits.ts';
+import { TrialDevice, failed, type Arrival } from './trial-device.ts';
+import { TrialNodes, type TrialPlace } from './trial-nodes.ts';
+import { byPart } from './work.ts';
+
+export interface TrialWanted {
+  readonly nodes: number;
+  readonly hasSearch: boolean;
+  readonly groupMembers: number;
+}
+
+export interface Step extends Omit<Mix, 'groupMembers'> {
+  /** Infinity = as fast as answers come. */
+  readonly messagesPerSecond: number;
+  readonly seconds: number;
+}
+
+export interface TrialRun extends Run {
+  /** What the first send got that was not taken; '' = all were. */
+  readonly refusal: string;
+}
+
+/** Also the most members that a group of a trial has. */
+export const TRIAL_PEOPLE = 200;
+/** So many conversations that few messages share a mark or a stored block, as among real people. */
+const DIRECTS_EACH = 10;
+const GROUPS_EACH = 10;
+const AT_ONCE = 16;
+const UNDER_WAY_MAX = 400;
+const WARM_MS = 1000;
+const READ_AFTER_MS = 500;
+const LAST_ONES_MS = 30_000;
+const TRIES_MAX = 20;
+const AGAIN_MS = 250;
+const WORDS = 'shall we meet at the station tomorrow or is next week better for you ';
+
+interface Target {
+  readonly device: TrialDevice;
+  readonly to: string;
+}
+
+/** Nothing of the trial is left when this ends, however it does. */
+export async function withTrial<T>(
+  place: TrialPlace,
+  wanted: TrialWanted,
+  work: (run: (step: Step) => Promise<TrialRun>) => Promise<T>,
+): Promise<T> {
+  const nodes = new TrialNodes(place, wanted);
+  const trial = new Trial(nodes, wanted.groupMembers);
+  try {
+    await nodes.start();
+    await trial.prepare();
+    return await work((step) => trial.run(step));
+  } catch (thrown) {
+    // A node that has ended is the cause of whatever else failed.
+    nodes.check();
+    throw thrown;
+  } finally {
+    trial.close();
+    await nodes.stop();
+  }
+}
+
+class Trial {
+  readonly #nodes: TrialNodes;
+  readonly #groupMembers: number;
+  readonly #devices: TrialDevice[] = [];
+  readonly #directs: Target[] = [];
+  readonly #groups: Target[] = [];
+  /** Of each message that reached somebody in this step. */
+  #delaysMs: number[] = [];
+  #measuredFromMs = Infinity;
+  #marks = 0;
+  #marksOwed = 0;
+  #sent = 0;
+  #underWay = 0;
+  #acknowledged = 0;
+  #refusal = '';
+
+  constructor(nodes: TrialNodes, groupMembers: number) {
+    this.#nodes = nodes;
+    this.#groupMembers = groupMembers;
+  }
+
+  /** Every conversation has its first message, which costs several times a later one. */
+  async prepare(): Promise<void> {
+    const { addresses } = this.#nodes;
+    const devices = this.#devices;
+    while (devices.length < TRIAL_PEOPLE)
+      for (const address of addresses.slice(0, TRIAL_PEOPLE - devices.length))
+        devices.push(new TrialDevice(address, (arrival) => this.#arrived(arrival)));
+    const at = (i: number): TrialDevice => devices[i % TRIAL_PEOPLE] as TrialDevice;
+    await this.#each(TRIAL_PEOPLE, (i) => at(i).join(`trial${i}`));
+    for (let further = 1; further <= DIRECTS_EACH; further++)
+      for (const [i, device] of devices.entries())
+        this.#directs.push({ device, to: `direct:${at(i + further).userId}` });
+    const size = this.#groupMembers;
+    await this.#each(Math.ceil((TRIAL_PEOPLE * GROUPS_EACH) / size), async (i) => {
+      const others = Array.from({ length: size - 1 }, (_, k) => at(i + k + 1).userId);
+      this.#groups.push({ device: at(i), to: await at(i).found(others) });
+    });
+    const all = [...this.#directs, ...this.#groups];
+    await this.#each(all.length, (i) => this.#first(all[i] as Target), UNDER_WAY_MAX / 4);
+  }
+
+  async run({ messagesPerSecond, seconds, ...step }: Step): Promise<TrialRun> {
+    this.#marks = step.marks;
+    this.#refusal = '';
+    this.#delaysMs = [];
+    this.#measuredFromMs = performance.now() + WARM_MS;
+    const ended = new AbortController();
+    const writing = this.#write(messagesPerSecond, step.groupShare, ended.signal);
+    const [before, after] = await this.#sampled(seconds).finally(() => ended.abort());
+    await writing;
+    await this.#settled();
+    const tookSeconds = (after.atMs - before.atMs) / 1000;
+    const { shape } = this.#nodes;
+    const delaysMs = Float64Array.from(this.#delaysMs).sort();
+    return {
+      shape,
+      mix: { ...step, groupMembers: this.#groupMembers },
+      connections: TRIAL_PEOPLE,
+      messagesPerSecond: Math.round((after.acknowledged - before.acknowledged) / tookSeconds),
+      isPaced: messagesPerSecond < Infinity && this.#refusal === '',
+      cores: byPart((part) =>
+        rounded(Math.max(0, after.cpu[part] - before.cpu[part]) / tookSeconds / shape.nodes),
+      ),
+      coresLeft: rounded(availableParallelism() - (after.own - before.own) / tookSeconds),
+      p99Ms: rounded(delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0),
+      refusal: this.#refusal,
+    };
+  }
+
+  close(): void {
+    for (const device of this.#devices) device.close();
+  }
+
+  async #sampled(seconds: number): Promise<readonly [Sample, Sample]> {
+    const sample = async (afterMs: number): Promise<Sample> => {
+      await sleep(afterMs);
+      this.#nodes.check();
+      const cpu = await this.#nodes.cpuSeconds();
+      const { user, system } = process.cpuUsage();
+      const own = (user + system) / 1e6;
+      return { atMs: performance.now(), acknowledged: this.#acknowledged, cpu, own };
+    };
+    return [await sample(WARM_MS), await sample(seconds * 1000)];
+  }
+
+  /** A message's time counts from when it was due, so that a stall cannot hide. */
+  async #write(perSecond: number, groupShare: number, ended: AbortSignal): Promise<void> {
+    const beganMs = performance.now();
+    for (let count = 0; !ended.aborted; await sleep(1))
+      while (perSecond > 0 && this.#underWay < UNDER_WAY_MAX) {
+        const nowMs = performance.now();
+        const dueMs = perSecond === Infinity ? nowMs : beganMs + (count * 1000) / perSecond;
+        if (dueMs > nowMs) break;
+        const isGroup = Math.floor(++count * groupShare) > Math.floor((count - 1) * groupShare);
+        const toGroups = Math.floor(count * groupShare);
+        const [targets, turn] = isGroup
+          ? [this.#groups, toGroups]
+          : [this.#directs, count - toGroups];
+        this.#send(targets[turn % targets.length] as Target, dueMs, (refusal) => {
+          this.#refusal ||= refusal;
+        });
+      }
+  }
+
+  #send({ device, to }: Target, dueMs: number, answered: (refusal: string) => void): void {
+    const text = `${dueMs.toFixed(2)} ${this.#sent++} `.padEnd(TRIAL_MESSAGE_BYTES, WORDS);
+    this.#underWay++;
+    device.send(to, text, (refusal) => {
+      this.#underWay--;
+      if (refusal === '') this.#acknowledged++;
+      answered(refusal);
+    });
+  }
+
+  /** Leaders may still be changing when a cluster has just begun. */
+  async #first(target: Target): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      const refusal = await new Promise<string>((done) => this.#send(target, 0, done));
+      if (refusal === '') return;
+      if (tries === TRIES_MAX) throw failed(`a message got ${refusal}`);
+      await sleep(AGAIN_MS);
+      this.#nodes.check();
+    }
+  }
+
+  #arrived({ text, mark }: Arrival): void {
+    const [nowMs, dueMs] = [performance.now(), Number.parseFloat(text)];
+    if (nowMs >= this.#measuredFromMs && dueMs > 0) this.#delaysMs.push(nowMs - dueMs);
+    this.#marksOwed += this.#marks;
+    if (this.#marksOwed >= 1) mark('delivered');
+    if (this.#marksOwed >= 2) setTimeout(mark, READ_AFTER_MS, 'read').unref();
+    this.#marksOwed %= 1;
+  }
+
+  async #settled(): Promise<void> {
+    const untilMs = performance.now() + LAST_ONES_MS;
+    while (this.#underWay > 0) {
+      this.#nodes.check();
+      if (performance.now() > untilMs) throw failed('messages got no answer');
+      await sleep(AGAIN_MS / 10);
+    }
+  }
+
+  async #each(count: number, one: (i: number) => Promise<void>, atOnce = AT_ONCE): Promise<void> {
+    let next = 0;
+    const lane = async (): Promise<void> => {
+      try {
+        while (next < count) {
+          this.#nodes.check();
+          await one(next++);
+        }
+      } finally {
+        next = count;
+      }
+    };
+    // All lanes have ended before a failure is told: none connects after the devices were closed.
+    for (const ended of await Promise.allSettled(Array.from({ length: atOnce }, lane)))
+      if (ended.status === 'rejected') throw ended.reason;
+  }
+}
+
+interface Sample {
+  readonly atMs: number;
+  readonly acknowledged: number;
+  readonly cpu: Run['cores'];
+  /** Processor time of this process, which makes the load. */
+  readonly own: number;
+}

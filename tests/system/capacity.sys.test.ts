@@ -1,0 +1,89 @@
+/** `parley capacity` as an operator runs it. No speed is asserted: the machine may be busy. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { after, before, describe, it } from 'mocha';
+import type { Plan, Question } from '../../server/capacity/plan.ts';
+import type { Fitting } from '../../server/capacity/this-machine.ts';
+
+const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
+
+describe('parley capacity', function () {
+  this.timeout(400_000);
+  let folder = '';
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'parley-operator-'));
+    mkdirSync(join(folder, 'data'));
+    // A trial that took these settings of the real server would not start.
+    writeFileSync(join(folder, 'data.env'), "PARLEY_SIGNUP='closed'\n");
+  });
+  after(() => rmSync(folder, { recursive: true, force: true }));
+
+  /** `interruptAt`: Ctrl-C comes when it has said this. */
+  async function capacity(flags: string, interruptAt?: RegExp) {
+    const env = {
+      PATH: process.env['PATH'],
+      PARLEY_DATA_DIR: join(folder, 'data'),
+      PARLEY_POSTGRES_URL: `postgresql://parley@localhost/parley?host=${folder}`,
+    };
+    const child = spawn(process.execPath, [PARLEY, 'capacity', ...flags.split(' ')], { env });
+    let [out, said] = ['', ''];
+    child.stdout.on('data', (bytes: Buffer) => (out += bytes.toString()));
+    child.stderr.on('data', (bytes: Buffer) => {
+      said += bytes.toString();
+      if (interruptAt?.test(said) === true && !child.killed) child.kill('SIGINT');
+    });
+    await once(child, 'close');
+    return { status: child.exitCode, out, said };
+  }
+
+  function leftNothing(): void {
+    assert.deepEqual(readdirSync(folder, { recursive: true }).toSorted(), ['data', 'data.env']);
+  }
+
+  it('measures with a server of its own beside the data directory, and leaves nothing', async () => {
+    const { status, out, said } = await capacity('--json');
+    assert.equal(status, 0, said);
+    assert.ok(said.includes(`a server of its own in ${folder}.`), said);
+    const { users, limits, tried } = JSON.parse(out) as Fitting;
+    assert.ok(tried.some((one) => one.messagesPerSecond > 0 && one.cores > 0 && one.p99Ms > 0));
+    assert.equal(users, Math.min(...limits.map((one) => one.users)));
+    leftNothing();
+  });
+
+  it('leaves nothing after Ctrl-C either', async () => {
+    const { status, said } = await capacity('--no-search', /Measuring/);
+    assert.equal(status, 1);
+    assert.match(said, /the trial was interrupted/);
+    leftNothing();
+  });
+
+  it('prints nodes, disks and P99 with the inputs, in words and for scripts', async () => {
+    const flags = '--users 0.1M --messages-per-day 1,000,000 --nodes 3';
+    const { out } = await capacity(flags);
+    for (const line of [/^nodes +3, /m, /^disks +3 of 173 GB/m, /^P99 +[\d.,]+ ms/m, /writes 10 m/])
+      assert.match(out, line);
+    const plan = JSON.parse((await capacity(`${flags} --json`)).out) as Plan & { inputs: Question };
+    assert.deepEqual([plan.nodes, plan.connections, plan.inputs.users], [3, 20_000, 100_000]);
+  });
+
+  it('refuses with the cause, before it measures', async () => {
+    const refused = [
+      ['--nodes 5', 2, /--nodes needs --users/],
+      ['--users 1M --shards 10', 2, /power of two/],
+      [`--users 1M --costs ${folder}/none`, 1, /none cannot be read \(ENOENT\)/],
+      [`--save-costs ${folder}/data.env`, 1, /something else has that name/],
+    ] as const;
+    for (const [flags, wanted, cause] of refused) {
+      const { status, said } = await capacity(flags);
+      assert.match(said, cause);
+      assert.equal(status, wanted, flags);
+    }
+    leftNothing();
+  });
+});

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { bytes, count, quantity, share, size } from './amounts.ts';
+
+describe('amounts as people type them', () => {
+  const users = count({ min: 1, max: 1e10 });
+
+  it('a count is read in all its usual forms', () => {
+    const forms = ['2000000', '2M', '2m', ' 2 million ', '2e6', '2E+6', '2,000k', '0.002bn'];
+    for (const text of [...forms, '2,000,000', '2.000.000', '2_000_000', '2 000 000', "2'000'000"])
+      assert.equal(users(text), 2e6, text);
+    assert.equal(users('1.1k'), 1100);
+  });
+
+  it('what is no count, or could be two, is refused with the cause', () => {
+    const refused = [
+      ['', /It is a number/],
+      ['many', /It is a number/],
+      ['0x10', /It is a number/],
+      ['-5', /below 0/],
+      ['0', /at least 1\./],
+      ['1e999', /at most 10,000,000,000/],
+      ['2.5', /whole number/],
+      ['1,5M', /a fraction follows a point/],
+      ['10,00', /grouped in threes/],
+      ['5.000', /write 5000/],
+      ['2MB', /"mb" is no unit/],
+      ['2constructor', /is no unit/],
+    ] as const;
+    for (const [text, cause] of refused) assert.throws(() => users(text), cause, text);
+  });
+
+  it('shares, sizes and times take their units, and say when one is missing', () => {
+    assert.deepEqual(['20%', '20 %', '0.2', '.2'].map(share(0)), [0.2, 0.2, 0.2, 0.2]);
+    assert.throws(() => share(0)('20'), /write 20% or 0\.2/);
+    assert.throws(() => share(0)('120%'), /at most 100 %/);
+    const memory = bytes({ min: 2e9, max: 1e14 });
+    assert.deepEqual(['16GB', '16 g', '16GiB'].map(memory), [16e9, 16e9, 2 ** 34]);
+    assert.throws(() => memory('16'), /write 16GB/);
+    assert.throws(() => memory('512MB'), /at least 2 GB/);
+    assert.equal(quantity({ min: 0, max: 9 }, 'ms')('1.5 ms'), 1.5);
+    assert.deepEqual([200, 1.5e9, 2e12].map(size), ['200 bytes', '1.5 GB', '2 TB']);
+  });
+});

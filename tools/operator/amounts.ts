@@ -1,0 +1,110 @@
+/** Amounts as people type them (2M, 1e9, 1,000,000, 20%, 16 GB), and as they read them. */
+import { InvalidArgumentError } from 'commander';
+
+interface Bounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+type Units = Readonly<Record<string, number>>;
+type Reader = (text: string) => number;
+
+const COUNTS: Units = {
+  '': 1,
+  k: 1e3,
+  thousand: 1e3,
+  m: 1e6,
+  mio: 1e6,
+  million: 1e6,
+  b: 1e9,
+  bn: 1e9,
+  g: 1e9,
+  billion: 1e9,
+  t: 1e12,
+  trillion: 1e12,
+};
+const BYTES: Units = Object.fromEntries(
+  ['', 'k', 'm', 'g', 't', 'p'].flatMap((letter, power) => [
+    [letter, 1000 ** power],
+    [`${letter}b`, 1000 ** power],
+    [`${letter}ib`, 1024 ** power],
+  ]),
+);
+const AMOUNT = /^([\d.](?:[\d.,_'’\s]*[\d.])?(?:e[+-]?\d+)?)\s*([a-z%]*)$/;
+/** In threes, by one sign throughout. Points do so only from two on: one point begins a fraction. */
+const GROUPED = /^[1-9]\d{0,2}([,_'’\s])\d{3}(?:\1\d{3})*(?:\.\d+)?$/;
+const GROUPED_BY_POINTS = /^[1-9]\d{0,2}(?:\.\d{3}){2,}$/;
+
+function refuse(why: string): never {
+  throw new InvalidArgumentError(why);
+}
+
+function amountIn(typed: string, units: Units, examples: string): number {
+  const text = typed.trim().toLowerCase();
+  if (/^-[\d.]/.test(text)) refuse('It cannot be below 0.');
+  const [, digits = '', unit = ''] = AMOUNT.exec(text) ?? refuse(`It is a number: ${examples}.`);
+  const scale = Object.hasOwn(units, unit) ? units[unit] : undefined;
+  if (scale === undefined) refuse(`"${unit}" is no unit of it: write ${examples}.`);
+  if (unit === '' && /^[1-9]\d{0,2}\.\d{3}$/.test(digits) && units === COUNTS)
+    refuse(`Its point may set off thousands or a fraction: write ${digits.replace('.', '')}.`);
+  const plain = GROUPED_BY_POINTS.test(digits) ? digits.replaceAll('.', '') : digits;
+  const value = Number(GROUPED.test(plain) ? plain.replace(/[^\d.]/g, '') : plain);
+  if (Number.isNaN(value)) refuse('Digits are grouped in threes, and a fraction follows a point.');
+  // 1.1 × 1,000 is not quite 1,100.
+  return Number((value * scale).toPrecision(15));
+}
+
+function within(value: number, { min, max }: Bounds, said: (bound: number) => string): number {
+  if (value < min) refuse(`It is at least ${said(min)}.`);
+  if (value > max) refuse(`It is at most ${said(max)}.`);
+  return value;
+}
+
+export function count(bounds: Bounds): Reader {
+  return (text) => {
+    const value = amountIn(text, COUNTS, '500, 1,000,000, 2M or 1e9');
+    if (Number.isFinite(value) && !Number.isInteger(value)) refuse('It is a whole number.');
+    return within(value, bounds, exactly);
+  };
+}
+
+export function quantity(bounds: Bounds, unit = ''): Reader {
+  return (text) => within(amountIn(text, { '': 1, [unit]: 1 }, '2 or 0.5'), bounds, exactly);
+}
+
+export function share(min: number): Reader {
+  return (text) => {
+    const value = amountIn(text, { '': 1, '%': 0.01 }, '20% or 0.2');
+    if (value > 1 && value <= 100 && !text.includes('%'))
+      refuse(`It is a share: write ${value}% or ${value / 100}.`);
+    return within(value, { min, max: 1 }, percent);
+  };
+}
+
+export function bytes(bounds: Bounds): Reader {
+  return (text) => {
+    const value = amountIn(text, BYTES, '200, 1KiB, 16GB or 2TB');
+    if (value < bounds.min && bounds.min > 1 && !/[a-z]$/i.test(text.trim()))
+      refuse(`Without a unit it counts bytes: write ${value}GB, for instance.`);
+    return Math.round(within(value, bounds, size));
+  };
+}
+
+export function exactly(value: number): string {
+  return value.toLocaleString('en-US', { maximumSignificantDigits: 15 });
+}
+
+/** For what was computed or measured. */
+export function about(value: number): string {
+  return value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
+}
+
+export function percent(value: number): string {
+  return `${about(value * 100)} %`;
+}
+
+export function size(value: number): string {
+  const names = ['bytes', 'KB', 'MB', 'GB', 'TB', 'PB'];
+  const power = Math.min(names.length - 1, Math.floor(Math.log10(Math.max(1, value)) / 3));
+  return `${about(value / 1000 ** power)} ${names[power]}`;
+}

@@ -1,0 +1,276 @@
+/** `parley capacity`: how many people fit on this machine, or which cluster so many need. */
+import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, resolve } from 'node:path';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { ParleyError } from '../../core/errors.ts';
+import { costsIn, shippedCostsFile } from '../../server/capacity/costs.ts';
+import { fitCosts } from '../../server/capacity/fit.ts';
+import { SIZES, USED_SHARE_MAX, USUAL_HABITS, type Habits } from '../../server/capacity/habits.ts';
+import { SIMULATED_NODES_MAX, planFor, type Question } from '../../server/capacity/plan.ts';
+import type { TrialPlace } from '../../server/capacity/trial-nodes.ts';
+import { CONFIG_TABLE } from '../../server/config-table.ts';
+import { processUsing } from '../../server/data-directory.ts';
+import { bytes, count, exactly, percent, quantity, share } from './amounts.ts';
+import { settingsOf, tell, withJson, type JsonOption } from './asking.ts';
+import { fittingInWords, planInWords, triedInWords } from './capacity-words.ts';
+import { out, say } from './output.ts';
+
+interface Options extends JsonOption, Omit<Habits, 'onlineShare' | 'hasSearch'> {
+  readonly users?: number;
+  readonly messagesPerDay?: number;
+  readonly online: number;
+  readonly search: boolean;
+  readonly nodes?: number;
+  readonly shards?: number;
+  readonly replicas: number;
+  readonly cores: number;
+  readonly memory: number;
+  readonly disk?: number;
+  readonly connections: number;
+  readonly roundTrip: number;
+  readonly costs?: string;
+  readonly saveCosts?: string;
+  readonly directory?: string;
+}
+
+const MEASURING = 'Measuring:';
+const HABITS = 'What people do:';
+const CLUSTER = 'The cluster, with --users:';
+const ASSUMED = { usedShareMax: USED_SHARE_MAX, ...SIZES };
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+export function capacityCommand(): Command {
+  const command = new Command('capacity').description(
+    'measure how many people fit on this machine; with --users: simulate the cluster that so many need',
+  );
+  withJson(command)
+    .option('--users <count>', 'accounts, as 50k or 2M', count({ min: 1, max: 1e10 }))
+    .option('--messages-per-day <count>', 'of all users together', count({ min: 1, max: 1e14 }));
+  for (const option of habitOptions()) command.addOption(option.helpGroup(HABITS));
+  for (const option of clusterOptions()) command.addOption(option.helpGroup(CLUSTER));
+  command
+    .optionsGroup(MEASURING)
+    .option('--directory <path>', 'on the disk to measure (default: beside the data directory)')
+    .option('--save-costs <file>', 'measure one, two and three nodes here, for --costs');
+  return command.action(async (options: Options) => {
+    const isPlan = options.users !== undefined || options.messagesPerDay !== undefined;
+    const refuse = (has: (option: Option) => boolean, why: string): void => {
+      const given = command.options.find(
+        (option) => command.getOptionValueSource(option.attributeName()) === 'cli' && has(option),
+      );
+      if (given !== undefined) command.error(`error: ${given.long} ${why}`);
+    };
+    if (options.saveCosts !== undefined) {
+      refuse(
+        ({ helpGroupHeading, long }) => helpGroupHeading !== MEASURING && long !== '--json',
+        'does not go with --save-costs, which measures loads of its own',
+      );
+      return saveCosts(command, options, options.saveCosts);
+    }
+    if (isPlan) {
+      refuse(({ long }) => long === '--directory', 'is for measuring, and --users simulates');
+      return plan(command, options);
+    }
+    refuse(
+      ({ helpGroupHeading }) => helpGroupHeading === CLUSTER,
+      'needs --users or --messages-per-day: without them this machine is measured as it is',
+    );
+    return measure(command, options);
+  });
+}
+
+function habitOptions(): readonly Option[] {
+  const usual = USUAL_HABITS;
+  return [
+    new Option('--messages-each <n>', 'that a user writes in a day')
+      .argParser(quantity({ min: 0.01, max: 1e6 }))
+      .default(usual.messagesEach),
+    new Option('--peak <n>', 'the busiest time of the day over its average')
+      .argParser(quantity({ min: 1, max: 1000 }, 'x'))
+      .default(usual.peak),
+    new Option('--online <share>', 'of users, at that time')
+      .argParser(share(0.0001))
+      .default(usual.onlineShare, percent(usual.onlineShare)),
+    new Option('--group-share <share>', 'of messages that go to groups')
+      .argParser(share(0))
+      .default(usual.groupShare, percent(usual.groupShare)),
+    new Option('--group-members <count>', 'of such a group')
+      .argParser(count(CONFIG_TABLE.groupMembersMax))
+      .default(usual.groupMembers),
+    new Option('--marks <n>', 'that a recipient sends for a message: 2 = delivered and read')
+      .argParser(quantity({ min: 0, max: 2 }))
+      .default(usual.marks),
+    new Option('--message-bytes <size>', 'of a message, for the disk')
+      .argParser(bytes({ min: 1, max: 1e6 }))
+      .default(usual.messageBytes),
+    new Option('--days <count>', 'for which messages are kept')
+      .argParser(count({ min: 1, max: 36_500 }))
+      .default(usual.days),
+    new Option('--no-search', 'messages are not put into the index of search'),
+  ];
+}
+
+function clusterOptions(): readonly Option[] {
+  return [
+    new Option('--nodes <count>', 'simulate so many (default: the fewest that do)').argParser(
+      count({ min: 1, max: SIMULATED_NODES_MAX }),
+    ),
+    new Option('--shards <count>', '(default: four for each node, 16 to 256)').argParser(shards),
+    new Option('--replicas <count>', 'of each conversation')
+      .argParser(count(CONFIG_TABLE.clusterReplicas))
+      .default(CONFIG_TABLE.clusterReplicas.default),
+    new Option('--cores <n>', 'of a node').argParser(quantity({ min: 0.1, max: 1024 })).default(8),
+    new Option('--memory <size>', 'of a node')
+      .argParser(bytes({ min: 2e9, max: 1e14 }))
+      .default(16e9, '16 GB'),
+    new Option('--disk <size>', 'of a node (default: as large as is needed)').argParser(
+      bytes({ min: 2e9, max: 1e18 }),
+    ),
+    new Option('--connections <count>', 'of a node at most (PARLEY_CONNECTIONS_MAX)')
+      .argParser(count(CONFIG_TABLE.connectionsMax))
+      .default(CONFIG_TABLE.connectionsMax.default),
+    new Option('--round-trip <ms>', 'between two nodes')
+      .argParser(quantity({ min: 0, max: 1000 }, 'ms'))
+      .default(0.5),
+    new Option('--costs <file>', 'of --save-costs (default: those that come with Parley)'),
+  ];
+}
+
+function shards(text: string): number {
+  const value = count(CONFIG_TABLE.shards)(text);
+  if (Number.isInteger(Math.log2(value))) return value;
+  throw new InvalidArgumentError('It is a power of two, because shards divide 4,096 slots evenly.');
+}
+
+function habitsOf(options: Options): Habits {
+  const { messagesEach, peak, online, groupShare, groupMembers, marks, messageBytes } = options;
+  const mix = { groupShare, groupMembers, marks };
+  const kept = { messageBytes, days: options.days, hasSearch: options.search };
+  return { messagesEach, peak, onlineShare: online, ...mix, ...kept };
+}
+
+function plan(command: Command, options: Options): void {
+  const { messagesPerDay, messagesEach, nodes, replicas, costs = shippedCostsFile() } = options;
+  const isEachGiven = command.getOptionValueSource('messagesEach') === 'cli';
+  if (isEachGiven && options.users !== undefined && messagesPerDay !== undefined)
+    command.error('error: --messages-each follows from --users and --messages-per-day: give two');
+  const users = options.users ?? Math.ceil((messagesPerDay ?? 0) / messagesEach);
+  const each = messagesPerDay === undefined ? messagesEach : messagesPerDay / users;
+  const question: Question = {
+    users,
+    habits: { ...habitsOf(options), messagesEach: each },
+    machine: {
+      cores: options.cores,
+      memoryBytes: options.memory,
+      diskBytes: options.disk,
+      connectionsMax: options.connections,
+      roundTripMs: options.roundTrip,
+    },
+    replicas,
+    nodes,
+    shards: options.shards,
+    costs: costsIn(textOf(costs), costs),
+  };
+  const found = planFor(question);
+  const inputs = { ...question, assumed: ASSUMED };
+  tell(options, { ...found, inputs }, () => out(planInWords(found, question)));
+}
+
+async function measure(command: Command, options: Options): Promise<void> {
+  const { TRIAL_PEOPLE } = await import('../../server/capacity/trial.ts');
+  const { measureMachine } = await import('../../server/capacity/this-machine.ts');
+  if (options.groupMembers > TRIAL_PEOPLE)
+    command.error(
+      `error: --group-members is at most ${exactly(TRIAL_PEOPLE)} in a trial; --users simulates larger groups`,
+    );
+  const { connectionsMax, featuresOff } = settingsOf(command);
+  const hasSearch = options.search && !featuresOff.includes('search');
+  const habits = { ...habitsOf(options), hasSearch };
+  const fitting = await inTrialPlace(command, options, (place) => {
+    say(`Measuring for up to a minute, with a server of its own in ${place.directory}.`);
+    return measureMachine(place, { habits, connectionsMax }, (tried) => say(triedInWords(tried)));
+  });
+  const inputs = { habits, assumed: ASSUMED };
+  tell(options, { ...fitting, inputs }, () => out(fittingInWords(fitting, habits)));
+}
+
+async function saveCosts(command: Command, options: Options, file: string): Promise<void> {
+  if (!isWritable(dirname(resolve(file))) || (existsSync(file) && !isFileOfCosts(file)))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${file} cannot take the costs: its folder cannot be written to, or something else has that name`,
+    );
+  const { calibrate } = await import('../../server/capacity/calibration.ts');
+  const runs = await inTrialPlace(command, options, (place) => {
+    say(`Measuring for about three minutes, with servers of its own in ${place.directory}.`);
+    return calibrate(place, say);
+  });
+  const saved = { ...fitCosts(runs), ...runs };
+  writeFileSync(file, `${JSON.stringify(saved, undefined, 2)}\n`);
+  tell(options, saved, () => say(`Plan with them: parley capacity --users 1M --costs ${file}`));
+}
+
+/** Ctrl-C ends the servers of the trial and removes their folder before it ends the command. */
+async function inTrialPlace<T>(
+  command: Command,
+  options: Options,
+  work: (place: TrialPlace) => Promise<T>,
+): Promise<T> {
+  const { dataDir } = settingsOf(command);
+  const directory = resolve(options.directory ?? onDiskOf(dataDir));
+  if (!isWritable(directory))
+    throw new ParleyError('BAD_FIELD', `${directory} is no folder that this account can write to`);
+  if (processUsing(dataDir) !== undefined)
+    say('A server runs here. Its data is not touched, but it and the trial slow each other down.');
+  const stopping = new AbortController();
+  const stop = (): void =>
+    stopping.abort(new ParleyError('CANCELED', 'the trial was interrupted, and is removed'));
+  for (const signal of STOP_SIGNALS) process.on(signal, stop);
+  try {
+    return await work({ directory, signal: stopping.signal });
+  } finally {
+    for (const signal of STOP_SIGNALS) process.off(signal, stop);
+  }
+}
+
+/** A folder outside the data directory, on the disk where that is or will be. */
+function onDiskOf(dataDir: string): string {
+  const existing = (path: string): string => (existsSync(path) ? path : existing(dirname(path)));
+  const { dev } = statSync(existing(dataDir));
+  const found = [existing(dirname(dataDir)), tmpdir()].find(
+    (folder) => isWritable(folder) && statSync(folder).dev === dev,
+  );
+  if (found !== undefined) return found;
+  throw new ParleyError(
+    'BAD_FIELD',
+    `nothing can be written beside ${dataDir} on the same disk: name a folder on it with --directory`,
+  );
+}
+
+function isWritable(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK);
+    return statSync(folder).isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+function isFileOfCosts(file: string): boolean {
+  try {
+    const text = readFileSync(file, 'utf8');
+    return text === '' || costsIn(text, file) !== undefined;
+  } catch {
+    return false;
+  }
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause);
+    throw new ParleyError('BAD_FIELD', `${file} cannot be read (${code})`, {}, { cause });
+  }
+}
