@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
@@ -106,5 +107,31 @@ describe('a node that sends notifications and does nothing else', () => {
     await told('four');
     await untilSentBy(1, east, west);
     assert.deepEqual(service.refused, []);
+  });
+
+  it('a bot and an incoming webhook that one gateway made write at the other, until the bot is removed', async () => {
+    const [east, west] = nodes.gateways;
+    assert.ok(east !== undefined && west !== undefined);
+    const cyd = await new Somebody(east.url, 'cyd').signUp();
+    await parley('bot', 'add', 'deploys');
+    const bot = new Somebody(west.url, 'deploys');
+    bot.token = await parley('bot', 'token', 'deploys');
+    const members = [(await bot.ask('GET', '/v1/users/me'))['userId']];
+    const group = { requestId: randomUUID(), name: 'Builds', members };
+    const id = String((await cyd.ask('POST', '/v1/conversations', group))['conversationId']);
+    const hook = await cyd.ask('POST', `/v1/conversations/${id}/hooks`, { name: 'CI' });
+    const body = JSON.stringify({ text: 'Build 7 passed' });
+    const posted = await fetch(west.url + String(hook['path']), { method: 'POST', body });
+    assert.equal(await posted.text(), 'ok');
+    await bot.write(id, 'Build 7 is out');
+    const history = JSON.stringify(await cyd.ask('GET', `/v1/conversations/${id}/messages`));
+    assert.deepEqual(history.match(/Build 7 [a-z ]+/g)?.toSorted(), [
+      'Build 7 is out',
+      'Build 7 passed',
+    ]);
+    await parley('bot', 'remove', 'deploys');
+    const isOut = async (): Promise<boolean> =>
+      (await bot.write(id, 'still here'))['status'] === 401;
+    await until(isOut, 'the other gateway to refuse its token', TAKEN_OVER_MS);
   });
 });
