@@ -47,50 +47,54 @@ class House {
   readonly sessionId = newId('ses', 2) as SessionId;
   readonly callersSessionId = newId('ses', 4) as SessionId;
   readonly settings: { signup: SignupMode } = { signup: 'open' };
-  readonly accounts: Accounts = new Accounts({
-    store: {
-      findByUsername: (name: string) =>
-        Promise.resolve(name === this.row.username ? this.row : undefined),
-      findAccounts: () => Promise.resolve([this.row]),
-      setPasswordHash: async (
-        _user: UserId,
-        { replaced, passwordHash }: { replaced: string; passwordHash: string },
-      ) => {
-        if (this.row.passwordHash !== replaced) return false;
-        this.row = { ...this.row, passwordHash };
-        return true;
+  readonly accounts: Accounts = this.accountsWhere('on');
+
+  accountsWhere(passwordsAre: 'on' | 'off'): Accounts {
+    return new Accounts({
+      store: {
+        findByUsername: (name: string) =>
+          Promise.resolve(name === this.row.username ? this.row : undefined),
+        findAccounts: () => Promise.resolve([this.row]),
+        setPasswordHash: async (
+          _user: UserId,
+          { replaced, passwordHash }: { replaced: string; passwordHash: string },
+        ) => {
+          if (this.row.passwordHash !== replaced) return false;
+          this.row = { ...this.row, passwordHash };
+          return true;
+        },
+        insertAccount: () => Promise.resolve('made'),
+        takeSignupCode: (hash: Uint8Array) => Promise.resolve(this.codes.delete(hash.join())),
+      } as unknown as AccountStore,
+      passwords: {
+        hash: (password) => Promise.resolve(password),
+        verify: async (hash, password) => {
+          this.verified.push(hash);
+          await new Promise((resolve) => setImmediate(resolve));
+          return hash === password;
+        },
+        stop: () => Promise.resolve(),
       },
-      insertAccount: () => Promise.resolve('made'),
-      takeSignupCode: (hash: Uint8Array) => Promise.resolve(this.codes.delete(hash.join())),
-    } as unknown as AccountStore,
-    passwords: {
-      hash: (password) => Promise.resolve(password),
-      verify: async (hash, password) => {
-        this.verified.push(hash);
-        await new Promise((resolve) => setImmediate(resolve));
-        return hash === password;
-      },
-      stop: () => Promise.resolve(),
-    },
-    throttle: new LoginThrottle(CLOCK, { loginFailuresMax: 5, loginWindowMs: 60_000 }),
-    sessions: {
-      open: async (userId: UserId, deviceId: DeviceId) => {
-        await this.beforeOpen();
-        return { userId, deviceId, sessionId: this.sessionId };
-      },
-      revoke: async (match: RevokeMatch) => void this.revoked.push(match),
-      renew: () => Promise.resolve({ is: 'new' }),
-      renewed: () => Promise.resolve({ is: 'as renewed' }),
-    } as unknown as Sessions,
-    devices: { signIn: () => Promise.resolve(newId('dev', 3)) } as unknown as Devices,
-    clock: CLOCK,
-    settings: this.settings,
-    passwordsAre: 'on',
-    factors: { demand: () => this.demand() },
-    acts: { signedUp: (userId) => void this.signedUp.push(userId) },
-    newcomers: { admit: () => Promise.resolve() } as unknown as Newcomers,
-    nobodysHash: 'nobody',
-  });
+      throttle: new LoginThrottle(CLOCK, { loginFailuresMax: 5, loginWindowMs: 60_000 }),
+      sessions: {
+        open: async (userId: UserId, deviceId: DeviceId) => {
+          await this.beforeOpen();
+          return { userId, deviceId, sessionId: this.sessionId };
+        },
+        revoke: async (match: RevokeMatch) => void this.revoked.push(match),
+        renew: () => Promise.resolve({ is: 'new' }),
+        renewed: () => Promise.resolve({ is: 'as renewed' }),
+      } as unknown as Sessions,
+      devices: { signIn: () => Promise.resolve(newId('dev', 3)) } as unknown as Devices,
+      clock: CLOCK,
+      settings: this.settings,
+      passwordsAre,
+      factors: { demand: () => this.demand() },
+      acts: { signedUp: (userId) => void this.signedUp.push(userId) },
+      newcomers: { admit: () => Promise.resolve() } as unknown as Newcomers,
+      nobodysHash: 'nobody',
+    });
+  }
 
   async change(oldPassword: string, newPassword: string): Promise<unknown> {
     const caller = {
@@ -113,6 +117,16 @@ function reasonOf(error: unknown): string {
 }
 
 describe('signing in', () => {
+  it('where passwords are off, the right one neither signs in nor makes an account', async () => {
+    const house = new House();
+    const right = { username: 'ann', password: house.row.passwordHash };
+    await house.accounts.logIn(right, ORIGIN);
+    const accounts = house.accountsWhere('off');
+    const refusal = { reason: 'FEATURE_DISABLED' };
+    await assert.rejects(accounts.logIn(right, ORIGIN), refusal);
+    await assert.rejects(accounts.signUp({ ...right, username: 'bob' }, ORIGIN), refusal);
+  });
+
   it('a code from a mail makes no account any more once the operator has closed the sign-up', async () => {
     const house = new House();
     house.settings.signup = 'closed';
