@@ -170,7 +170,8 @@ function loadOf(question: Question, traffic: Traffic, users: number): Load {
     nodes: cores.most.nodes / USED_SHARE_MAX,
     main: cores.most.main / USED_SHARE_MAX,
     cores: cores.busiest / machine.cores / USED_SHARE_MAX,
-    connections: connectionsEach / machine.connectionsMax,
+    // In a cluster the others take the connections of a node that is lost.
+    connections: connections / Math.max(1, traffic.shape.nodes - 1) / machine.connectionsMax,
     memory: memoryBytes / machine.memoryBytes,
     routes: routeBytes / SIZES.heapBytes / USED_SHARE_MAX,
     disk: diskBytes / (machine.diskBytes ?? Infinity),

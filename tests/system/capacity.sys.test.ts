@@ -43,7 +43,8 @@ describe('parley capacity', function () {
   }
 
   function leftNothing(): void {
-    assert.deepEqual(readdirSync(folder, { recursive: true }).toSorted(), ['data', 'data.env']);
+    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+    assert.deepEqual(names.toSorted(), ['data', 'data.env']);
   }
 
   it('measures with a server of its own beside the data directory, and leaves nothing', async () => {

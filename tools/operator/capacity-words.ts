@@ -112,7 +112,7 @@ function assumptions(habits: Habits): readonly string[] {
     `- ${percent(groupShare)} of messages go to groups of ${exactly(groupMembers)}. Every recipient gets each at once, and sends ${exactly(marks)} marks for it.`,
     `- A message has ${exactly(habits.messageBytes)} bytes, is stored with ${SIZES.rowBytes} more, and is kept for ${counted(habits.days, 'day')}. Search is ${habits.hasSearch ? 'on' : 'off'}.`,
     `- A node takes ${size(SIZES.nodeBytes)}, a connection ${size(SIZES.connectionBytes)}, and each user who is online ${size(SIZES.routeBytes)} on every node.`,
-    `- Of threads, processor, memory and disk ${percent(USED_SHARE_MAX)} may be used.`,
+    `- Of threads, processor, memory and disk ${percent(USED_SHARE_MAX)} may be used. A cluster has space for the connections of a lost node.`,
     NOT_COUNTED,
   ];
 }
