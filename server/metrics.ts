@@ -17,16 +17,20 @@ export async function toldInTime(
 }
 
 export class MetricsPage {
-  readonly #process = new Registry();
+  #process: Registry | undefined;
   readonly #collect: () => Promise<readonly MetricSample[]>;
 
   /** `collect` asks every thread. */
   constructor(collect: () => Promise<readonly MetricSample[]>) {
     this.#collect = collect;
-    collectDefaultMetrics({ register: this.#process, prefix: 'parley_process_' });
   }
 
   async text(): Promise<string> {
+    if (this.#process === undefined) {
+      // Watching the event loop wakes the process 100 times a second: not before somebody wants to know.
+      this.#process = new Registry();
+      collectDefaultMetrics({ register: this.#process, prefix: 'parley_process_' });
+    }
     const samples = [...(await this.#collect()), ...threadTime('main')];
     return `${await this.#process.metrics()}\n${await textOf(samples)}`;
   }

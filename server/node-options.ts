@@ -30,6 +30,8 @@ interface GatewayParts {
 }
 
 const EDITS_MAX = 100;
+/** Nobody waits for the heartbeats of a node that is alone, and each tick wakes its store. */
+const ALONE_TICK_MS = 100;
 const HOT_TAIL_BYTES = 64 * 1024 * 1024;
 const BLOCK_CACHE_BYTES = 128 * 1024 * 1024;
 
@@ -73,6 +75,7 @@ export function storeOptions({
       historyMs: config.historyMs,
       undeliveredMs: config.undeliveredMs,
       ...LAN_TICKS,
+      ...(config.clusterNodes.length === 0 ? { tickMs: ALONE_TICK_MS } : {}),
     },
     wal: {
       ...WAL_OPTIONS,

@@ -38,7 +38,7 @@ import { Backups } from './backup/backups.ts';
 import { both } from './both.ts';
 import { takeDataDirectory, type DataDirectory } from './data-directory.ts';
 import { GatewayLinks } from './gateway-links.ts';
-import { HealthPort } from './health-port.ts';
+import type { HealthPort } from './health-port.ts';
 import { Members } from './join/members.ts';
 import { keepNodeNumber } from './joining.ts';
 import { secretWrap, type SecretWrap } from './key-wrap.ts';
@@ -239,6 +239,8 @@ export class ParleyNode {
 
   async #startHealth(): Promise<Addresses> {
     const { config, log } = this.#parts;
+    // It brings all of the edge with it, which this thread has no other use for.
+    const { HealthPort } = await import('./health-port.ts');
     this.#health = new HealthPort({
       config,
       log,

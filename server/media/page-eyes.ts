@@ -1,7 +1,7 @@
 /** What cards of links are made with: the way out of this network, and a process that writes pictures anew. */
 import { fileURLToPath } from 'node:url';
 import { threadFile } from '../../core/thread-file.ts';
-import { type CardPicture, seenPage, type SeenPage } from '../../services/media/page-look.ts';
+import type { CardPicture, SeenPage } from '../../services/media/page-look.ts';
 import { REAL_NETWORK } from '../../services/outside/public-address.ts';
 import { PublicFetch } from '../../services/outside/public-fetch.ts';
 import type { Config } from '../config-table.ts';
@@ -21,7 +21,9 @@ export class PageEyes {
     this.#outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, allowsCleartext: true });
   }
 
-  see(url: string): Promise<SeenPage | undefined> {
+  async see(url: string): Promise<SeenPage | undefined> {
+    // The readers of HTML and of its encodings take megabytes, so they come with the first link.
+    const { seenPage } = await import('../../services/media/page-look.ts');
     const fetch = this.#outside.fetch.bind(this.#outside);
     return seenPage(url, { fetch, shrink: (bytes) => this.#shrunk(bytes) });
   }
