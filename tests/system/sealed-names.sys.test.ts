@@ -141,6 +141,27 @@ describe('names in PostgreSQL', function () {
     await refused(signUp('latest', PASSWORD), 'SIGNUP_CLOSED');
   });
 
+  it('among many accounts an operator’s search opens only those whose names begin so', async () => {
+    const { stores, identity, sql } = await house();
+    const signUp = (username: string, displayName: string): Promise<unknown> =>
+      identity.signUp({ username, displayName, password: PASSWORD }, HOME);
+    await signUp('early', 'Eva Müller');
+    await stores.beginSealing();
+    await signUp('ann.m', 'Ann Müller');
+    // Whoever opened one of these would be refused.
+    await sql(`insert into users (user_id, password_hash, kind, display_name, search_text, profile_pic_url, status,
+        status_text, reads_privacy, last_seen_privacy, created_at, updated_at, version, sealed, beginnings)
+      select gen_random_uuid(), '', 'person', '', '', '', '', '', '', '', now(), now(), 1, 'damaged', '{}'
+      from generate_series(1, 10000)`);
+    const found = async (search: string): Promise<string[]> => {
+      const page = { after: undefined, limit: 50, disabledOnly: false, search };
+      return (await stores.administration.listUsers(page)).map((user) => user.username).toSorted();
+    };
+    assert.deepEqual(await found('mull'), ['ann.m', 'early']);
+    for (const search of ['ann.m', 'ann mue']) assert.deepEqual(await found(search), ['ann.m']);
+    for (const search of ['nobody', '%']) assert.deepEqual(await found(search), []);
+  });
+
   it('another key file opens none of it, and the start says so', async () => {
     const target = await fixture.bench.newDatabase();
     await fixture.bench.node(target);

@@ -12,7 +12,7 @@ import type { ServiceToken, UserRole } from '../contract.ts';
 import type { ListedSession } from '../ports.ts';
 import type { Sealer } from '../sealer.ts';
 import type { Database, Row, Statement } from './database.ts';
-import { namesIn, usernameKey } from './names-form.ts';
+import { namesIn, queryHashes, usernameKey } from './names-form.ts';
 import { tokenOf, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { listedSessionOf } from './pg-sessions.ts';
 import { hasInName } from './pg-user-words.ts';
@@ -49,6 +49,22 @@ const LIST_USERS: Statement = {
   text: `select ${USER_COLUMNS} from users
     where user_id > $1 and (not $2::boolean or suspended_at is not null) and kind <> 'deleted'
     order by user_id limit $3`,
+  isRead: true,
+};
+/** Names that are not sealed yet have no hashes. */
+const LIST_BEGUN: Statement = {
+  name: 'admin_users_begun',
+  text: `select ${USER_COLUMNS} from users
+    where user_id > $1 and (not $2::boolean or suspended_at is not null) and kind <> 'deleted'
+      and (sealed is null or beginnings @> $4::bigint[] or beginnings @> $5::bigint[])
+    order by user_id limit $3`,
+  isRead: true,
+};
+/** LIMIT: among more accounts than these a text is found only where it begins a part of a name. */
+const OPENED_MAX = 10_000;
+const ARE_MANY: Statement = {
+  name: 'admin_users_many',
+  text: `select 1 from users offset ${OPENED_MAX} limit 1`,
   isRead: true,
 };
 const DISABLE: Statement = {
@@ -163,8 +179,11 @@ export class PgAdministration implements AdministrationStore {
     const { after, search, disabledOnly, limit } = page;
     const found: UserRecord[] = [];
     let behind = after === undefined ? FIRST_ID : uuidOf('usr', after);
+    const isByIndex = search !== '' && (await this.#database.query(ARE_MANY, [])).length > 0;
+    const { username, words = username } = queryHashes(this.#sealer, search);
+    const [list, hashes] = isByIndex ? [LIST_BEGUN, [username, words]] : [LIST_USERS, []];
     for (;;) {
-      const rows = await this.#database.query(LIST_USERS, [behind, disabledOnly, USERS_READ]);
+      const rows = await this.#database.query(list, [behind, disabledOnly, USERS_READ, ...hashes]);
       for (const row of rows) {
         const user = userOf(row, this.#sealer);
         if (hasInName(user, search)) found.push(user);
