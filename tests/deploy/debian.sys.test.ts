@@ -19,7 +19,7 @@ const KEY = '/var/lib/parley/data.key';
 /** Of a service that runs. It notes whether the server's files were the old or the new ones. */
 const SYSTEMCTL = `#!/bin/sh
 [ "$1" = is-active ] && exec echo active
-echo "$1 $(cat /usr/lib/parley/newer 2>/dev/null || echo old)" >>/run/asked
+echo "$1 $([ -s /usr/lib/parley/README.md ] && echo new || echo old)" >>/run/asked
 `;
 
 describe('the Debian package', () => {
@@ -65,6 +65,7 @@ END`);
       await talk.write(SERVER, 'before the upgrade');
       assert.match(await machine.sh('cd /root; parley user list'), /ana[\s\S]*bob/);
       await eventually(() => machine.sh('cd /root; parley backup to'));
+      assert.match(await eventually(() => machine.sh('cd /root; parley backup test')), /whole/);
     });
     assert.equal(await machine.sh('find /var/lib/parley ! -user parley'), '');
   });
@@ -76,11 +77,11 @@ END`);
   });
 
   it('an upgrade stops the old server, starts the new one, and keeps settings and messages', async () => {
-    await machine.sh(`dpkg-deb -R ${deb} /packages/newer; cd /packages
-      sed -i 's/^Version: .*/&+1/' newer/DEBIAN/control; echo new >newer/usr/lib/parley/newer
-      dpkg-deb -Znone -b newer newer.deb; mkdir -p /run/systemd/system`);
+    // What is installed becomes the older version: building a second package would take as long again.
+    await machine.sh(`sed -i '/^Package: parley$/,/^$/s/^Version: .*/Version: 0.0.1/' /var/lib/dpkg/status
+      : >/usr/lib/parley/README.md; mkdir -p /run/systemd/system`);
     writeFileSync(machine.path('/usr/local/bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
-    await machine.sh('dpkg -i /packages/newer.deb');
+    assert.match(await machine.sh(`dpkg -i ${deb}`), /over \(0\.0\.1\)/);
     assert.deepEqual(asked(), ['stop old', 'start new']);
     await serving(() => talk.isWholeAt(SERVER));
   });

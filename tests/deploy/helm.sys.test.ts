@@ -135,7 +135,10 @@ describe('pods of the Helm chart', () => {
     await pods.apply(set);
     const talk = await Talk.begin(hub, pods.url(1));
     await talk.write(pods.url(1), 'alone');
-    assert.match(await pods.exec(1, ['parley', 'settings', 'list']), /PARLEY_RATE_LIMITS +environment +off/);
+    assert.match(
+      await pods.exec(1, ['parley', 'settings', 'list']),
+      /PARLEY_RATE_LIMITS +environment +off/,
+    );
     await pods.kill(1);
     await pods.apply(set);
     await talk.isWholeAt(pods.url(1));

@@ -105,11 +105,12 @@ export class Machine {
   }
 
   /** A call of the plain API, from within. */
-  async call(url: string, body?: object, token = ''): Promise<Record<string, string>> {
-    const headers = [
-      'content-type: application/json',
-      ...(token ? [`authorization: Bearer ${token}`] : []),
-    ];
+  async call(
+    url: string,
+    body?: object,
+    more: readonly string[] = [],
+  ): Promise<Record<string, string>> {
+    const headers = ['content-type: application/json', ...more];
     const sent = body === undefined ? [] : ['--data', JSON.stringify(body)];
     const curl = ['curl', '-sS', '--fail-with-body', ...headers.flatMap((line) => ['-H', line])];
     const { code, out, said } = await this.spawn([...curl, ...sent, url]).ended;
@@ -159,22 +160,28 @@ export class Talk {
     return new Talk(machine, await signUp('ana'), await signUp('bob'));
   }
 
+  /** Again until it is taken, as clients do while shards change their leader. */
   async write(url: string, content: string): Promise<void> {
     const message = { receiver_id: this.#bob['user_id'], content };
-    await this.#machine.call(`${url}/messages`, message, this.#ana['access_token']);
+    const key = `idempotency-key: message-${this.#written.length}`;
+    await eventually(async () =>
+      this.#machine.call(`${url}/messages`, message, [await this.#signedIn(url, 'ana'), key]),
+    );
     this.#written.push(content);
   }
 
   /** The other one signs in anew, and finds all that was written. */
   async isWholeAt(url: string): Promise<void> {
-    const bob = await this.#machine.call(`${url}/login`, {
-      username: 'bob',
-      password: 'correct horse',
-    });
     const path = `${url}/get-chat-history?user_id=${this.#ana['user_id']}`;
-    const history = JSON.stringify(await this.#machine.call(path, undefined, bob['access_token']));
+    const bob = await this.#signedIn(url, 'bob');
+    const history = JSON.stringify(await this.#machine.call(path, undefined, [bob]));
     const found = [...history.matchAll(/"content":"([^"]*)"/g)].map(([, text = '']) => text);
     assert.deepEqual(found.toSorted(), this.#written.toSorted());
+  }
+
+  async #signedIn(url: string, username: string): Promise<string> {
+    const who = await this.#machine.call(`${url}/login`, { username, password: 'correct horse' });
+    return `authorization: Bearer ${who['access_token']}`;
   }
 }
 
