@@ -5,15 +5,14 @@
  * that no two are mixed. What a machine cannot run is left out by name, and the last lines say so and
  * why; they also repeat what failed, because often only they are kept.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { lackingChromium, lackingMachines, mayMount, runs } from './machine-has.mjs';
+import { left, signalGroup } from './process-group.mjs';
 import { ROOT, setup } from './setup.mjs';
-
-const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 
 const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
 
@@ -97,14 +96,14 @@ const MACHINES = 'tests/cluster/machines.sys.test.ts';
 
 const BROWSER_S3 = 'tests/browser/s3.sys.test.ts';
 
+const MLS_VECTORS = 'clients/sdk/src/e2ee/vectors.test.ts';
+
 const UWS = 'gateways/websocket/uws-socket.test.ts';
 
 /** More would take the processor from tests that promise times. */
 const SUITES_AT_ONCE = Math.min(2, availableParallelism());
 /** Several times what the longest takes on a busy machine; a test that hangs ends by its own limit. */
 const SUITE_MINUTES_MAX = 30;
-/** What servers and browsers of a suite that is ended get to leave in good order. */
-const LEAVE_MS = 15_000;
 /** Output kept of each suite: more than the report of its failures. */
 const KEPT_CHARS = 4 * 1024 * 1024;
 
@@ -160,7 +159,7 @@ const SUITES = [
     timeoutMs: 120_000,
     lacks: () => (mayMount() ? '' : 'full disk: only root may mount the small disk that it needs'),
   },
-  { name: 'sdk', files: ['clients/sdk/src/**/*.test.ts'], timeoutMs: 10_000 },
+  { name: 'sdk', files: ['clients/sdk/src/**/*.test.ts'], not: [MLS_VECTORS], timeoutMs: 10_000 },
   { name: 'web', files: ['clients/web/src/**/*.test.ts'], timeoutMs: 10_000 },
   {
     name: 'speed',
@@ -179,6 +178,16 @@ const SUITES = [
     lacks: () => lackingChromium('speed of a large account in a browser'),
   },
   { name: 'proofs', files: PROOFS, timeoutMs: 30_000, isFurther: true },
+  {
+    name: 'mls-vectors',
+    files: [MLS_VECTORS],
+    timeoutMs: 120_000,
+    isFurther: true,
+    lacks: () =>
+      process.env.MLS_VECTORS
+        ? ''
+        : 'the public vectors of MLS: MLS_VECTORS names no folder with them (mlswg/mls-implementations)',
+  },
   { name: 'long', files: LONG, timeoutMs: 240_000, isFurther: true },
   { name: 'cluster-long', files: CLUSTER_LONG, timeoutMs: 240_000, isFurther: true },
   {
@@ -416,34 +425,6 @@ process.stdout.write(
 );
 process.exit(failed.length === 0 ? 0 : 1);
 
-/** Whether a file system may be mounted here: root in a container often may not. */
-function mayMount() {
-  const folder = mkdtempSync(join(tmpdir(), 'parley-mount-'));
-  const quietly = { stdio: 'ignore' };
-  const mount = ['-t', 'tmpfs', '-o', 'size=1m', 'parley-test', folder];
-  const isMounted = spawnSync('mount', mount, quietly).status === 0;
-  if (isMounted) spawnSync('umount', [folder], quietly);
-  rmdirSync(folder);
-  return isMounted;
-}
-
-function runs(program, ...args) {
-  return spawnSync(program, args, { stdio: 'ignore' }).status === 0;
-}
-
-function lackingMachines(what) {
-  return runs('unshare', '--mount', '--net', '--pid', '--fork', 'ip', 'link', 'set', 'lo', 'up') &&
-    runs('curl', '--version')
-    ? ''
-    : `${what}: it is tried in namespaces, which takes root, ip and curl (Debian: apt-get install iproute2 curl)`;
-}
-
-function lackingChromium(what) {
-  return CHROMIUM.some((path) => existsSync(path))
-    ? ''
-    : `${what}: no Chromium on this machine (Debian: apt-get install chromium)`;
-}
-
 async function each(suites) {
   for (let next = suites.shift(); next !== undefined; next = suites.shift()) await run(next);
 }
@@ -497,20 +478,4 @@ function endAll() {
 
 function end(child) {
   if (!leaving.has(child)) leaving.set(child, left(child));
-}
-
-async function left(child) {
-  signalGroup(child, 'SIGTERM');
-  const deadline = performance.now() + LEAVE_MS;
-  while (performance.now() < deadline && signalGroup(child, 0)) await sleep(100);
-  signalGroup(child, 'SIGKILL');
-}
-
-/** Whether there was anybody to signal. */
-function signalGroup({ pid }, signal) {
-  try {
-    return process.kill(-pid, signal);
-  } catch {
-    return false;
-  }
 }

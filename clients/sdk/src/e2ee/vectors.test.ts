@@ -26,13 +26,6 @@ const groups = Groups.open();
 describe('the public vectors of MLS', function () {
   this.timeout(120_000);
 
-  if (FOLDER === undefined) {
-    it('were left out: MLS_VECTORS names no folder with them', () => {
-      assert.equal(FOLDER, undefined);
-    });
-    return;
-  }
-
   it('labels, signatures and sealing are as they say', async () => {
     const { suite } = await groups;
     for (const each of vectors<Basics>('crypto-basics')) {
