@@ -1,4 +1,4 @@
-/** The scenario `media`: files in and out; and people who send pictures while something else is measured. */
+/** The scenarios `media` and `file`: files in and out; and people who send pictures while something else is measured. */
 import { createHash, randomBytes } from 'node:crypto';
 import http from 'node:http';
 import https from 'node:https';
@@ -6,7 +6,7 @@ import { setTimeout } from 'node:timers/promises';
 import sharp from 'sharp';
 import { call, makeUsers, type Account } from './accounts.ts';
 import { round } from './fleet.ts';
-import { cpuSeconds, processTree } from './machine.ts';
+import { cpuSeconds, processTree, residentBytes } from './machine.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
@@ -53,6 +53,41 @@ export async function media(server: ServerUnderLoad, options: BenchOptions): Pro
   };
 }
 
+/** One file of `megabytes` goes up and comes down. The server's memory is looked at after each part, and behind it all. */
+export async function largeFile(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const [user] = await makeUsers(server.url, 'large', 1);
+  if (user === undefined) throw new TypeError('nobody could sign up');
+  const token = user.accessToken;
+  const part = randomBytes(PART_BYTES);
+  const sha256 = createHash('sha256').update(part).digest('base64');
+  const sizeBytes = Math.ceil((options.megabytes * MB) / PART_BYTES) * PART_BYTES;
+  const processes = server.pid === undefined ? [] : processTree(server.pid);
+  const rssMb = (): number => Math.round(residentBytes(processes) / MB);
+  const before = rssMb();
+  const { mediaId } = await open(server, user, { sizeBytes, sha256 });
+  const seen: number[] = [];
+  for (let number = 1; number * PART_BYTES <= sizeBytes; number++) {
+    const body = { parts: [{ number, sha256 }] };
+    const opened = await call(server.url, 'POST', `/v1/media/${mediaId}/parts`, { token, body });
+    for (const link of (opened.body as unknown as Opened).parts) await put(server, link, part);
+    seen.push(rssMb());
+  }
+  const whole = await call(server.url, 'POST', `/v1/media/${mediaId}:complete`, {
+    token,
+    body: {},
+  });
+  const cameBytes = await fetched(new URL(String(whole.body['url']), server.url));
+  if (cameBytes !== sizeBytes) throw new TypeError(`${cameBytes} of ${sizeBytes} bytes came back`);
+  const half = Math.ceil(seen.length / 2);
+  return {
+    fileMb: Math.round(sizeBytes / MB),
+    serverRssMbBefore: before,
+    firstHalfRssMb: Math.max(...seen.slice(0, half)),
+    secondHalfRssMb: Math.max(...seen.slice(half)),
+    serverRssMb: rssMb(),
+  };
+}
+
 async function measured(
   server: ServerUnderLoad,
   seconds: number,
@@ -67,14 +102,14 @@ async function measured(
   return { rate: round(bytes / MB / took), cores: round((cpu() - fromCpu) / took) };
 }
 
-/** Begins a file of equal parts. */
+/** Begins a file of equal parts, with links for the first of them. */
 async function open(
   server: ServerUnderLoad,
   user: Account,
   file: { readonly sizeBytes: number; readonly sha256: string; readonly mimeType?: string },
 ): Promise<Opened> {
   const { sizeBytes, sha256, mimeType = 'application/octet-stream' } = file;
-  const count = Math.ceil(sizeBytes / PART_BYTES);
+  const count = Math.min(Math.ceil(sizeBytes / PART_BYTES), FILE_PARTS);
   const parts = Array.from({ length: count }, (_, i) => ({ number: i + 1, sha256 }));
   const made = await call(server.url, 'POST', '/v1/media', {
     token: user.accessToken,
