@@ -23,6 +23,8 @@ export interface BenchOptions {
   readonly messages: number;
   /** How much is stored before it is copied (backup). */
   readonly megabytes: number;
+  /** How many there are when an operator looks (console). */
+  readonly accounts: number;
   readonly connections: number;
   /** Devices that come back at once; 0 = 2,000. */
   readonly devices: number;

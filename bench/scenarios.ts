@@ -2,6 +2,7 @@
 import { makeDevices, makeGroup, makeUsers, type Account } from './accounts.ts';
 import { backups } from './backups.ts';
 import { carriers } from './carriers.ts';
+import { consolePages } from './console.ts';
 import { e2ee } from './e2ee.ts';
 import { events } from './events.ts';
 import { failover } from './failover.ts';
@@ -9,11 +10,12 @@ import { metric, round, runLoads, type Figures } from './fleet.ts';
 import { imports } from './imports.ts';
 import type { SendLoad } from './load.ts';
 import { processTree, residentBytes } from './machine.ts';
-import { media, sendPictures } from './media.ts';
+import { largeFile, media, sendPictures } from './media.ts';
 import { medians } from './medians.ts';
 import type { BenchOptions, Report, Scenario } from './options.ts';
 import { presence } from './presence.ts';
 import { push } from './push.ts';
+import { quiet } from './quiet.ts';
 import { reconnect } from './reconnect.ts';
 import { rejoin } from './rejoin.ts';
 import { resume } from './resume.ts';
@@ -231,14 +233,11 @@ async function topics(server: ServerUnderLoad, options: BenchOptions): Promise<R
 
 /** From the process's start to its ready line: on a new directory, after a stop, after a kill. */
 async function start(server: ServerUnderLoad): Promise<Report> {
-  await new Promise((done) => setTimeout(done, 5000));
-  const rss = server.pid === undefined ? 0 : residentBytes(processTree(server.pid));
   const syncs = await metric(server, 'parley_store_frames_total');
   return {
     newMs: server.readyMs,
     againMs: await server.restart('SIGTERM'),
     afterKillMs: await server.restart('SIGKILL'),
-    idleRssMb: Math.round(rss / 1e6),
     syncs,
   };
 }
@@ -256,12 +255,15 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   resume,
   reconnect,
   start,
+  quiet,
+  console: consolePages,
   failover,
   rejoin,
   push,
   presence,
   events: topics,
   media,
+  file: largeFile,
   pictures,
   search,
   import: imports,

@@ -1,0 +1,86 @@
+/**
+ * Writes accounts straight into the database of a running server that has none, far faster than they would sign up:
+ * `node tools/fill-accounts.ts <data directory> <count>`, for `bench console`. Each has sealed names, a device, a
+ * session and an entry in the audit log. Nobody can sign in to them.
+ */
+import { encodeId, encodeUuid, newRawId } from '../core/ids.ts';
+import { databaseOf } from '../server/accounts.ts';
+import { loadConfig } from '../server/config.ts';
+import { secretWrap } from '../server/key-wrap.ts';
+import { REAL_RANDOM } from '../server/real-time.ts';
+import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
+import { Database } from '../services/identity/adapters/database.ts';
+import { sealedForm } from '../services/identity/adapters/names-form.ts';
+import { Sealing } from '../services/identity/adapters/sealing.ts';
+import type { Sealer } from '../services/identity/sealer.ts';
+import { openKeyFile } from '../storage-engine/key-file.ts';
+
+const AT_ONCE = 2000;
+const GIVEN_NAMES = ['Ana', 'Bo', 'Chiara', 'Dmitri', 'Eun-ji', 'Farid', 'Greta'];
+const FAMILY_NAMES = ['Müller', 'Okafor', 'Silva', 'Tanaka', 'Novak'];
+
+/** The device and the session have the id of their account. */
+const INSERT = `with made as (
+    insert into users (user_id, username_key, sealed, beginnings, password_hash, kind, display_name, search_text,
+      profile_pic_url, status, status_text, reads_privacy, last_seen_privacy, created_at, updated_at, version)
+    select id, key, sealed, beginnings::bigint[], '', 'person', '', '', '', '', '', '', '', now(), now(), 1
+    from unnest($1::uuid[], $2::bytea[], $3::bytea[], $4::text[]) as one (id, key, sealed, beginnings)
+    returning user_id),
+  device as (insert into devices (device_id, user_id, name, platform, created_at, updated_at, version)
+    select user_id, user_id, '', '', now(), now(), 1 from made)
+  insert into sessions (session_id, user_id, device_id, refresh_count, rotated_at, refresh_expires_at, expires_at,
+    created_at, last_seen_at)
+  select user_id, user_id, user_id, 0, now(), now() + interval '1 day', now() + interval '1 day', now(), now() from made`;
+
+async function add(database: Database, sealer: Sealer, numbers: readonly number[]): Promise<void> {
+  const timeMs = Date.now();
+  const people = numbers.map((number) => {
+    const raw = newRawId(timeMs, (bytes) => REAL_RANDOM.bytes(bytes));
+    const displayName = `${GIVEN_NAMES[number % GIVEN_NAMES.length]} ${FAMILY_NAMES[number % FAMILY_NAMES.length]}`;
+    const names = { username: `person${number}`, displayName, pictureUrl: '', statusText: '' };
+    const [key, sealed, beginnings] = sealedForm(sealer, encodeUuid(raw), names).slice(-3);
+    return { raw, key, sealed, beginnings: `{${String(beginnings)}}` };
+  });
+  await database.session((session) =>
+    session.run(INSERT, [
+      people.map(({ raw }) => encodeUuid(raw)),
+      people.map(({ key }) => key as Buffer),
+      people.map(({ sealed }) => sealed as Buffer),
+      people.map(({ beginnings }) => beginnings),
+    ]),
+  );
+  const acts = people
+    .map(({ raw }) => encodeId('usr', raw))
+    .map((by) => ({ act: 'sign-up', by, about: by, from: '', outcome: 'done', timeMs }));
+  await new PgAuditStore(database, sealer).append(acts);
+}
+
+const [dataDir = '', count = ''] = process.argv.slice(2);
+const env = { PARLEY_DATA_DIR: dataDir };
+const { config } = loadConfig({ flags: [], env, workingDir: process.cwd(), readText: () => '' });
+const target = databaseOf(config);
+if (target === undefined || !/^\d+$/.test(count))
+  throw new TypeError('name the data directory of a running server, and a number of accounts');
+const database = new Database({ target, poolMax: 1 });
+try {
+  const found = await database.session((session) => session.run('select 1 from users limit 1'));
+  if (found.length > 0) throw new TypeError('that server has accounts already');
+  const { secret } = openKeyFile(config.keyFile, {
+    isDataDirectoryNew: false,
+    random: REAL_RANDOM,
+  });
+  const sealing = new Sealing(database);
+  await sealing.open(secretWrap(secret));
+  for (let first = 0; first < Number(count); first += AT_ONCE) {
+    const length = Math.min(AT_ONCE, Number(count) - first);
+    await add(
+      database,
+      sealing.sealer,
+      Array.from({ length }, (_, i) => first + i),
+    );
+  }
+  // What the database does by itself while so many sign up.
+  await database.session((session) => session.run('vacuum analyze'));
+} finally {
+  await database.stop();
+}
