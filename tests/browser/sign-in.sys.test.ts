@@ -1,7 +1,10 @@
 /** Ways in beside a user name and a password, with a real provider and a real mail server. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { openBrowser } from './browser.ts';
@@ -10,7 +13,9 @@ import { openSignUp, PASSWORD, ready, WAIT_MS } from './person.ts';
 import { CompanyProvider, signInThere } from './provider.ts';
 import { RunningServer } from './running-server.ts';
 
+const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const BO = 'bo@harbour.example';
+const CODE = /^ {4}(\d{6})\r?$/m;
 const NEW_PASSWORD = 'eight long ropes';
 
 describe('signing in', () => {
@@ -34,6 +39,8 @@ describe('signing in', () => {
   const press = (page: Page, name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).click();
   const toProvider = (page: Page): Promise<void> => press(page, 'Sign in with Harbour & Sons');
+  const parley = (...args: string[]): Promise<{ readonly stderr: string }> =>
+    promisify(execFile)(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args]);
 
   before(async () => {
     await Promise.all([provider.start(), inbox.start()]);
@@ -96,7 +103,7 @@ describe('signing in', () => {
     await page.getByLabel('Code').fill('000000 ');
     await press(page, 'Continue');
     await page.getByText('This code is wrong').waitFor();
-    const code = await inbox.next(BO, /^ {4}(\d{6})\r?$/m);
+    const code = await inbox.next(BO, CODE);
     await page.getByLabel('Code').fill(` ${code.slice(0, 3)} ${code.slice(3)}`);
     await press(page, 'Continue');
     await ready(page);
@@ -150,6 +157,29 @@ describe('signing in', () => {
     await page.reload();
     await press(page, 'Use a passkey');
     await ready(page);
+  });
+
+  it('an invitation by mail admits one person, and an address that takes none is named', async () => {
+    const [cy, nobody] = ['cy@harbour.example', 'nobody@harbour.example'];
+    await parley('settings', 'set', 'PARLEY_SIGNUP=invite');
+    await assert.rejects(parley('invite', 'mail', cy, nobody), {
+      code: 1,
+      stderr: /Sent to cy@harbour\.example\.\nNot sent to nobody@harbour\.example: /,
+    });
+    const link = await inbox.next(cy, /(http:\S+invite=\S+)/);
+    const signUp = async (username: string): Promise<Page> => {
+      const page = await newPage(link);
+      await page.getByLabel('E-mail address').fill(cy);
+      await page.getByLabel('Username').fill(username);
+      await page.getByLabel('Password').fill(PASSWORD);
+      await press(page, 'Create account');
+      await page.getByLabel('Code', { exact: true }).fill(await inbox.next(cy, CODE));
+      await press(page, 'Continue');
+      return page;
+    };
+    await ready(await signUp('cyd'));
+    await (await signUp('cyd2')).getByText('or was used by others').waitFor();
+    await parley('settings', 'unset', 'PARLEY_SIGNUP');
   });
 
   it('the provider being away locks nobody out who is in', async () => {
