@@ -56,6 +56,7 @@ const CLUSTERS: readonly ClusterCases[] = [
       { rate: 0, members: 2, marks: true },
       { rate: 2000, members: 2, marks: false },
       { rate: 700, members: 2, marks: true },
+      { rate: 40, members: 2, marks: true },
       { rate: 200, members: 30, marks: false },
     ],
   },
@@ -71,8 +72,11 @@ export async function capacity(options: BenchOptions, given: string | undefined)
     if (given === undefined) await parley(['--save-costs', costs, '--directory', folder]);
     const runs: Record<string, Readonly<Record<string, Compared>>> = {};
     for (const cluster of CLUSTERS)
-      for (const [one, figures] of await measured(cluster, options))
-        runs[nameOf(cluster, one)] = await compared({ cluster, one, figures, costs });
+      for (const [one, figures] of await measured(cluster, options)) {
+        const name = nameOf(cluster, one);
+        runs[name] = await compared({ cluster, one, figures, costs });
+        process.stderr.write(`${name}: ${JSON.stringify({ ...runs[name], run: figures })}\n`);
+      }
     const all = Object.values(runs).flatMap((run) => Object.values(run));
     const near = all.filter(({ error }) => error !== null && Math.abs(error) <= ERROR_MAX);
     return { ...runs, figures: all.length, within20Percent: near.length };
@@ -90,7 +94,10 @@ async function measured(
   { nodes, hasSearch, cases }: ClusterCases,
   options: BenchOptions,
 ): Promise<readonly (readonly [Case, Figures])[]> {
-  const server = await startCluster(hasSearch ? {} : { PARLEY_FEATURES_OFF: 'search' }, nodes);
+  // The embedded PostgreSQL has too few connections for the usual pools of five nodes.
+  const pools = nodes > 3 && { PARLEY_POSTGRES_POOL_MAX: '1' };
+  const features = !hasSearch && { PARLEY_FEATURES_OFF: 'search' };
+  const server = await startCluster({ ...pools, ...features }, nodes);
   try {
     const users = await makeUsers(server.url, 'model', PEOPLE);
     const senders = users.map((_, user) => ({

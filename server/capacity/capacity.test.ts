@@ -17,6 +17,7 @@ const DIRECTS: Mix = { groupShare: 0, groupMembers: 10, marks: 0 };
 const COSTS: Costs = {
   machine: 'made up',
   gatherMs: 2,
+  fullGatherMs: 16,
   unitUs: {
     gateway: { seconds: 2000, turns: 100, slabs: 20, messages: 15, deliveries: 8, marks: 10 },
     store: { seconds: 9000, turns: 150, slabs: 10, messages: 30, copies: 20, marks: 8 },
@@ -109,14 +110,19 @@ describe('fitting costs to runs', function () {
   function runOf(nodes: number, messagesPerSecond: number, mix: Mix, hasSearch = false): Run {
     const shape = { nodes, shards: 16, replicas: Math.min(nodes, 3) };
     const demand = { messagesPerSecond, connections: 200 };
-    const works = workOf(trafficOf(shape, mix), demand, COSTS.gatherMs);
+    const isPaced = messagesPerSecond < 6000;
+    const works = workOf(
+      trafficOf(shape, mix),
+      demand,
+      isPaced ? COSTS.gatherMs : COSTS.fullGatherMs,
+    );
     const search = hasSearch ? searchWorkOf(shape, demand) : {};
     const cores = byPart(
       (part) =>
         sumOf(works, (work) => coresFor(work[part], COSTS.unitUs[part])) / nodes +
         coresFor(search, COSTS.searchUs[part]),
     );
-    return { shape, mix, ...demand, cores, isPaced: true, coresLeft: 100, p99Ms: 10 };
+    return { shape, mix, ...demand, cores, isPaced, coresLeft: 100, p99Ms: 10 };
   }
 
   it('finds costs by which a larger cluster than was run is predicted', () => {
@@ -127,7 +133,7 @@ describe('fitting costs to runs', function () {
     ]);
     const withSearch = [0, 500].map((rate) => runOf(1, rate, DIRECTS, true));
     const costs = fitCosts({ machine: 'made up', runs, withSearch });
-    assert.equal(costs.gatherMs, COSTS.gatherMs);
+    assert.deepEqual([costs.gatherMs, costs.fullGatherMs], [2, 16]);
     const asked = { ...QUESTION, users: 2e6, nodes: 8, habits: USUAL_HABITS };
     near(planFor({ ...asked, costs }).nodeCores, planFor(asked).nodeCores, 0.05);
   });

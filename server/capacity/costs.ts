@@ -6,7 +6,10 @@ import { PARTS, UNITS, byPart, sumOf, type Part, type Units } from './work.ts';
 export interface Costs {
   /** The processor that they were measured on. */
   readonly machine: string;
+  /** What comes within this time shares a turn and a slab, while a node has time to spare. */
   readonly gatherMs: number;
+  /** The same where it has none: its threads then wait for their turns, and more gathers. */
+  readonly fullGatherMs: number;
   /** Processor time of one unit. */
   readonly unitUs: Readonly<Record<Part, Units>>;
   /** What the index of search adds: `seconds` for each shard that it follows, and `messages`. */
@@ -55,6 +58,7 @@ export function costsIn(text: string, file: string): Costs {
   return {
     machine: typeof machine === 'string' ? machine : refuse('machine is not a text'),
     gatherMs,
+    fullGatherMs: amount('fullGatherMs'),
     unitUs,
     searchUs: unitsAt('searchUs'),
     calmP99Ms: [0, 1, 2].map((i) => amount('calmP99Ms', i)),

@@ -1,7 +1,7 @@
 /** Finds the costs with which the simulation comes closest to real runs. */
 import { coresFor, type Costs } from './costs.ts';
 import type { Mix } from './habits.ts';
-import { trafficOf, type Shape } from './traffic.ts';
+import { trafficOf, type Shape, type Traffic } from './traffic.ts';
 import {
   PARTS,
   THREADS,
@@ -12,6 +12,7 @@ import {
   workOf,
   type Part,
   type Units,
+  type Work,
 } from './work.ts';
 
 /** A load on real nodes that share one machine, and what it took. */
@@ -37,49 +38,60 @@ export interface Runs {
   readonly withSearch: readonly Run[];
 }
 
-const GATHER_MS = [0.25, 0.5, 1, 1.5, 2, 3, 4, 6, 8, 12, 16, 24, 32];
-const ROUNDS = 5000;
+const GATHER_MS = [0.5, 1, 1.5, 2, 3, 4, 6];
+const FULL_GATHER_MS = [8, 16, 32, 64, 128];
+const ROUNDS = 2000;
 /** An error counts by its share of what was measured; of less than this, as of this. */
 const CORES_MIN = 0.02;
-/** Nearer to full, the wait says more of the queue than of the way. */
+/** Nodes that share a machine take what is left of it for smaller batches: beyond this a run shows that, not costs. */
 const CALM_SHARE_MAX = 0.8;
 
 export function fitCosts({ machine, runs, withSearch }: Runs): Costs {
-  const traffics = runs.map((run) => ({ run, traffic: trafficOf(run.shape, run.mix) }));
-  const tried = GATHER_MS.map((gatherMs) => {
-    const works = traffics.map(({ run, traffic }) => ({
-      run,
-      nodes: workOf(traffic, run, gatherMs),
-    }));
-    const fits = byPart((part) =>
-      fitPart(
-        works.map(({ run, nodes }) => ({
-          work: meanOf(nodes.map((node) => node[part])),
-          cores: run.cores[part],
-        })),
-      ),
-    );
-    return { gatherMs, fits, error: sumOf(PARTS, (part) => fits[part].error) };
-  });
-  const best = tried.reduce((one, other) => (other.error < one.error ? other : one));
-  const searched = withSearch.map((run) => ({
-    run,
-    nodes: workOf(trafficOf(run.shape, run.mix), run, best.gatherMs),
-  }));
+  const simulated = (run: Run): Simulated => ({ run, traffic: trafficOf(run.shape, run.mix) });
+  const all = runs.map(simulated);
+  const telling = all.filter(({ run }) => !run.isPaced || busyShareOf(run) <= CALM_SHARE_MAX);
+  const tried = GATHER_MS.flatMap((gatherMs) =>
+    FULL_GATHER_MS.map((fullGatherMs) => {
+      const works = telling.map((one) => meanWork(one, one.run.isPaced ? gatherMs : fullGatherMs));
+      const fits = byPart((part) =>
+        fitPart(works.map(({ run, work }) => ({ work: work[part], cores: run.cores[part] }))),
+      );
+      return { gatherMs, fullGatherMs, fits, error: sumOf(PARTS, (part) => fits[part].error) };
+    }),
+  );
+  const { gatherMs, fullGatherMs, fits } = tried.reduce((one, other) =>
+    other.error < one.error ? other : one,
+  );
+  const unitUs = byPart((part) => fits[part].unitUs);
+  const searched = withSearch.map((run) => meanWork(simulated(run), gatherMs));
   const searchUsOf = (part: Part): Units =>
     fitPart(
-      searched.map(({ run, nodes }) => {
-        const known = coresFor(meanOf(nodes.map((node) => node[part])), best.fits[part].unitUs);
-        return { work: searchWorkOf(run.shape, run), cores: Math.max(0, run.cores[part] - known) };
-      }),
+      searched.map(({ run, work }) => ({
+        work: searchWorkOf(run.shape, run),
+        cores: Math.max(0, run.cores[part] - coresFor(work[part], unitUs[part])),
+      })),
     ).unitUs;
-  return {
-    machine,
-    gatherMs: best.gatherMs,
-    unitUs: byPart((part) => best.fits[part].unitUs),
-    searchUs: byPart(searchUsOf),
-    calmP99Ms: [1, 2, 3].map((nodes) => calmP99Of(runs.filter((run) => run.shape.nodes === nodes))),
+  // What was seen, without the part that the load explains.
+  const calmP99Of = (one: Simulated): number => {
+    const { run, work } = meanWork(one, fullGatherMs);
+    const cores = byPart((part) => coresFor(work[part], unitUs[part]));
+    return run.p99Ms * (1 - Math.min(CALM_SHARE_MAX, busyShareOf({ ...run, cores })));
   };
+  const paced = all.filter(({ run }) => run.isPaced && run.messagesPerSecond > 0);
+  const calmP99Ms = [1, 2, 3].map((nodes) =>
+    rounded(medianOf(paced.filter(({ run }) => run.shape.nodes === nodes).map(calmP99Of))),
+  );
+  return { machine, gatherMs, fullGatherMs, unitUs, searchUs: byPart(searchUsOf), calmP99Ms };
+}
+
+interface Simulated {
+  readonly run: Run;
+  readonly traffic: Traffic;
+}
+
+function meanWork({ run, traffic }: Simulated, gatherMs: number): { run: Run; work: Work } {
+  const nodes = workOf(traffic, run, gatherMs);
+  return { run, work: byPart((part) => meanOf(nodes.map((node) => node[part]))) };
 }
 
 function meanOf(works: readonly Units[]): Units {
@@ -116,14 +128,9 @@ function dot(one: readonly number[], other: readonly number[]): number {
   return one.reduce((sum, value, i) => sum + value * (other[i] ?? 0), 0);
 }
 
-/** The median of what was seen, without the part that being busy explains. */
-function calmP99Of(runs: readonly Run[]): number {
-  const seen = runs
-    .filter((run) => run.isPaced && run.messagesPerSecond > 0)
-    .map((run) => run.p99Ms * (1 - Math.min(CALM_SHARE_MAX, busyShareOf(run))))
-    .toSorted((a, b) => a - b);
-  const [low = 0, high = 0] = [seen[(seen.length - 1) >> 1], seen[seen.length >> 1]];
-  return rounded((low + high) / 2);
+function medianOf(values: readonly number[]): number {
+  const sorted = values.toSorted((a, b) => a - b);
+  return ((sorted[(sorted.length - 1) >> 1] ?? 0) + (sorted[sorted.length >> 1] ?? 0)) / 2;
 }
 
 /** Of the thread or the processor that was fullest. */

@@ -118,8 +118,11 @@ function planOf(question: Question, nodes: number): Plan {
   const loadWith = (count: number): Load => loadOf(question, traffic, count);
   const { demand, cores, used, diskBytes, memoryBytes } = loadWith(users);
   const usersMax = Math.floor(mostWith((count) => mostUsed(loadWith(count).used)[1] <= 1));
-  const isTaken = (messagesPerSecond: number): boolean =>
-    coresOf(question, traffic, { ...demand, messagesPerSecond }).busyShare <= 1;
+  // Without the small batches that a node affords while it has time, this much of it is taken.
+  const loadShareAt = (messagesPerSecond: number): number =>
+    coresOf(question, traffic, { ...demand, messagesPerSecond }, costs.fullGatherMs).busyShare;
+  const loadShare = loadShareAt(demand.messagesPerSecond);
+  const isTaken = (messagesPerSecond: number): boolean => loadShareAt(messagesPerSecond) <= 1;
   const calmMs = costs.calmP99Ms[Math.min(nodes, costs.calmP99Ms.length) - 1] ?? 0;
   const wayMs = nodes === 1 ? 0 : ROUND_TRIPS * machine.roundTripMs;
   const canBeBuilt = nodes <= NODES_MAX;
@@ -129,10 +132,10 @@ function planOf(question: Question, nodes: number): Plan {
     ...shape,
     messagesPerSecond: rounded(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
-    p99Ms: cores.busyShare < 1 ? rounded(calmMs / (1 - cores.busyShare) + wayMs) : null,
+    p99Ms: loadShare < 1 ? rounded(calmMs / (1 - loadShare) + wayMs) : null,
     diskBytes: Math.ceil(diskBytes),
     memoryBytes: Math.ceil(memoryBytes),
-    nodeCores: rounded(cores.mean),
+    nodeCores: rounded(Math.min(cores.mean, machine.cores)),
     databaseCores: rounded(cores.database),
     used: Object.fromEntries(
       Object.entries(used).map(([limit, share]) => [limit, rounded(share)]),
@@ -156,7 +159,7 @@ function loadOf(question: Question, traffic: Traffic, users: number): Load {
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
   const demand = { messagesPerSecond: users * peakRateEach(habits), connections };
-  const cores = coresOf(question, traffic, demand);
+  const cores = coresOf(question, traffic, demand, question.costs.gatherMs);
   const connectionsEach = connections / traffic.stores.length;
   // Gateways tell all their users to all stores, so routes do not get fewer with more nodes.
   const routeBytes = connections * SIZES.routeBytes;
@@ -190,9 +193,14 @@ interface Cores {
   readonly busyShare: number;
 }
 
-function coresOf({ costs, habits, machine }: Question, traffic: Traffic, demand: Demand): Cores {
+function coresOf(
+  { costs, habits, machine }: Question,
+  traffic: Traffic,
+  demand: Demand,
+  gatherMs: number,
+): Cores {
   const search = habits.hasSearch ? searchWorkOf(traffic.shape, demand) : {};
-  const nodes = workOf(traffic, demand, costs.gatherMs).map((work) =>
+  const nodes = workOf(traffic, demand, gatherMs).map((work) =>
     byPart(
       (part) => coresFor(work[part], costs.unitUs[part]) + coresFor(search, costs.searchUs[part]),
     ),

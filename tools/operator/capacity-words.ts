@@ -117,7 +117,8 @@ function assumptions(habits: Habits): readonly string[] {
   ];
 }
 
-function costsInWords({ machine, unitUs, searchUs, gatherMs, calmP99Ms }: Costs): string[] {
+function costsInWords(costs: Costs): string[] {
+  const { machine, unitUs, searchUs, gatherMs, fullGatherMs, calmP99Ms } = costs;
   const titles = UNITS.map((unit) => unit.replace(/[A-Z]/, ' $&').toUpperCase());
   const cell = (us: number | undefined): string => (us === undefined ? '-' : about(us));
   const rows = PARTS.map((part) => [
@@ -130,6 +131,7 @@ function costsInWords({ machine, unitUs, searchUs, gatherMs, calmP99Ms }: Costs)
     '',
     `Costs in µs of processor time each, measured on ${machine.replace(/\p{C}/gu, '')}:`,
     table(['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE'], rows, Infinity),
-    `What comes within ${gatherMs} ms goes together. P99 where nothing is busy, on 1, 2 and 3 nodes: ${calmP99Ms.map(about).join(', ')} ms.`,
+    `What comes within ${gatherMs} ms goes together, on a full node within ${fullGatherMs} ms.`,
+    `P99 where nothing is busy, on 1, 2 and 3 nodes: ${calmP99Ms.map(about).join(', ')} ms.`,
   ];
 }
