@@ -137,6 +137,7 @@ describe('the face of the web client', () => {
     const sheet = ana.page.getByRole('dialog', { name: 'Who has it' });
     await sheet.locator('[data-receipt]', { hasText: 'Bo Lind' }).waitFor();
     await sheet.getByText(/^Sent: Today, .*\d/).waitFor();
+    await sheet.getByText(/^cnv_\w+\/[1-9]\d*$/).waitFor();
     await ana.page.keyboard.press('Escape');
   });
 

@@ -98,6 +98,9 @@ export function ReceiptSheet({ conversation, row, close }: SheetProps): ReactNod
           receipts={all.filter((each) => has(each) && !isRead(each))}
         />
         <People title={words.waitingTitle} receipts={all.filter((each) => !has(each))} />
+        <p className="note">
+          {words.ifLate} <code className="reference">{`${conversation.id}/${sequence}`}</code>
+        </p>
       </div>
     </Sheet>
   );

@@ -279,6 +279,7 @@ export const de: Words = {
     (delivered > 0 ? `, ${delivered} zugestellt` : '') +
     (waiting > 0 ? `, ${waiting} steht aus` : ''),
   whoHasIt: 'Wer sie hat',
+  ifLate: 'Kam sie spät? Die Verwaltung findet hiermit heraus, warum:',
   sentAt: (time) => `Gesendet: ${time}`,
   waitedUntil: (written, sent) =>
     `Geschrieben: ${written}. Gesendet: ${sent}. Dazwischen hatte das Gerät keine Verbindung.`,

@@ -256,6 +256,7 @@ export const enChat = {
     (delivered > 0 ? `, delivered to ${delivered}` : '') +
     (waiting > 0 ? `, waiting for ${waiting}` : ''),
   whoHasIt: 'Who has it',
+  ifLate: 'Was it late? An admin finds out why by this:',
   sentAt: (time: string) => `Sent: ${time}`,
   waitedUntil: (written: string, sent: string) =>
     `Written: ${written}. Sent: ${sent}. In between the device had no connection.`,
