@@ -5,25 +5,25 @@ nodes: 1
 
 image:
   # Where you pushed the image that the Dockerfile builds. Required.
-  repository: ''
+  repository: ""
   # Empty: the version of the chart.
-  tag: ''
+  tag: ""
   pullPolicy: IfNotPresent
   # Names of Secrets.
   pullSecrets: []
 
 # The Secret with the key file, which `parley key create` makes. Required. The chart never makes or deletes it.
 keyFile:
-  secret: ''
+  secret: ""
   key: parley.key
 
 # The Secret with the URL of the accounts' PostgreSQL. Required for a cluster; without it one node runs its own.
 postgres:
-  secret: ''
+  secret: ""
   key: url
 
 # What people open. Empty: the host of the ingress, or without one http://127.0.0.1:8080, for kubectl port-forward.
-publicUrl: ''
+publicUrl: ""
 
 # Addresses of the ingress controller's pods. Without them everybody shares the rate limits of one address.
 trustedProxies: []
@@ -37,7 +37,7 @@ secretSettings: []
 storage:
   size: 20Gi
   # Empty: the default class. Every message waits for a sync of this disk.
-  className: ''
+  className: ""
 
 service:
   type: ClusterIP
@@ -50,10 +50,10 @@ grpc:
 
 ingress:
   enabled: false
-  className: ''
-  host: ''
+  className: ""
+  host: ""
   # The Secret with the certificate. Empty: the controller's own.
-  tlsSecret: ''
+  tlsSecret: ""
   annotations: {}
 
 stop:
