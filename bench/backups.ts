@@ -13,6 +13,8 @@ import type { ServerUnderLoad } from './server-process.ts';
 
 const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const MB = 1e6;
+/** The longest text that a message may have. */
+const FILL_BYTES = 8000;
 
 interface Made {
   readonly bytes: number;
@@ -28,7 +30,11 @@ export async function backups(
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-backup-'));
   try {
     const wanted = options.megabytes * MB;
-    while (stored(server) < wanted) await write(3, 16_384);
+    while (stored(server) < wanted) {
+      const { sendsPerSecond, refusals } = await write(3, FILL_BYTES);
+      if (sendsPerSecond === 0)
+        throw new TypeError(`nothing is stored: ${JSON.stringify(refusals)}`);
+    }
     const turns: Readonly<Record<'alone' | 'beside', Report>>[] = [];
     const made: Made[] = [];
     for (let turn = 0; turn < options.turns; turn++) {
