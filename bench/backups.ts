@@ -15,26 +15,24 @@ const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const MB = 1e6;
 /** The longest text that a message may have. */
 const FILL_BYTES = 8000;
+const FILL_SECONDS = 3;
+
+/** Has people write for some seconds, messages of so many bytes. */
+type Write = (seconds: number, bytes: number) => Promise<Figures>;
 
 interface Made {
   readonly bytes: number;
   readonly seconds: number;
 }
 
-/** `write` has people write for some seconds, messages of so many bytes. */
 export async function backups(
   server: ServerUnderLoad,
   options: BenchOptions,
-  write: (seconds: number, bytes: number) => Promise<Figures>,
+  write: Write,
 ): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-backup-'));
   try {
-    const wanted = options.megabytes * MB;
-    while (stored(server) < wanted) {
-      const { sendsPerSecond, refusals } = await write(3, FILL_BYTES);
-      if (sendsPerSecond === 0)
-        throw new TypeError(`nothing is stored: ${JSON.stringify(refusals)}`);
-    }
+    await fill(options.megabytes * MB, write);
     const turns: Readonly<Record<'alone' | 'beside', Report>>[] = [];
     const made: Made[] = [];
     for (let turn = 0; turn < options.turns; turn++) {
@@ -64,9 +62,13 @@ export async function backups(
   }
 }
 
-function stored(server: ServerUnderLoad): number {
-  const { state, wal } = server.bytesOnDisk();
-  return state + wal;
+/** By what was sent: on the disk the log takes its room before anything is in it. */
+async function fill(bytes: number, write: Write): Promise<void> {
+  for (let sent = 0; sent < bytes; ) {
+    const { sendsPerSecond, refusals } = await write(FILL_SECONDS, FILL_BYTES);
+    if (sendsPerSecond === 0) throw new TypeError(`nothing is stored: ${JSON.stringify(refusals)}`);
+    sent += sendsPerSecond * FILL_SECONDS * FILL_BYTES;
+  }
 }
 
 async function make(server: ServerUnderLoad, place: string): Promise<Made> {
