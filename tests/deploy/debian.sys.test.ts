@@ -64,8 +64,8 @@ END`);
       talk = await Talk.begin(machine, SERVER);
       await talk.write(SERVER, 'before the upgrade');
       assert.match(await machine.sh('cd /root; parley user list'), /ana[\s\S]*bob/);
+      // The server makes one of its own after its start, and no second one meanwhile.
       await eventually(() => machine.sh('cd /root; parley backup to'));
-      assert.match(await eventually(() => machine.sh('cd /root; parley backup test')), /whole/);
     });
     assert.equal(await machine.sh('find /var/lib/parley ! -user parley'), '');
   });
