@@ -25,7 +25,7 @@ describe('keys for encryption', () => {
     assert.equal((await claim(bob, ids)).status, 200);
   });
 
-  it('guests and bots have none', async () => {
+  it('guests, and bots that may only write, have none', async () => {
     await house.people(0);
     const { identity } = house.running;
     const calls = [
@@ -35,7 +35,7 @@ describe('keys for encryption', () => {
       'PUT /v1/keys/vault',
       'GET /v1/keys/vault',
     ];
-    for (const who of [identity.guest('Gus', 'x'), identity.bot('helper')])
+    for (const who of [identity.guest('Gus', 'x'), identity.bot('helper', 'send')])
       for (const line of calls) {
         const body = line.startsWith('GET') ? {} : { body: {} };
         const { json } = await house.ask(line, { token: who.token, ...body });

@@ -14,6 +14,7 @@ import { parseAddress, type Address } from './address.ts';
 import { EVENTS } from './bots.ts';
 import type { Caller } from './caller.ts';
 import type { Content, Surroundings } from './contract.ts';
+import { isEncrypted } from './encryption-rules.ts';
 import type { Changed } from './conversation-calls.ts';
 import { FEATURES } from './offered.ts';
 import { badField } from './refusals.ts';
@@ -72,7 +73,8 @@ export function* run(
   const [, name] = COMMAND.exec(text) ?? [];
   if (name === undefined) throw badField('text', 'begins with / and the name of a command');
   const { conversation: key, conversationId } = address;
-  yield* passOn({ method: 'Conversations.Get', key, caller, request: { conversationId } });
+  if (yield* isEncrypted(key, caller))
+    throw new ParleyError('ENCRYPTION_MISMATCH', 'a hidden command would be kept in the clear');
   const [answer] = yield [{ ask: 'identity', method: 'Users.Get', caller, request: { userId } }];
   const { kind, commands = [] } = answer as Partial<Plain<User>>;
   if (kind !== 'bot' || !commands.some((one) => one.name === name && one.hidden))

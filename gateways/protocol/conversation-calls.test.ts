@@ -137,14 +137,16 @@ describe('an encrypted group', () => {
     assert.equal(reasonOf(script), 'KEYS_EXHAUSTED');
   });
 
-  it('takes no bots', () => {
+  it('takes no guests, and no bots without keys', () => {
+    const guests = { users: [{ kind: 'person' }, { kind: 'guest', userId: 'usr_x' }] };
     const bots = { users: [{ kind: 'person' }, { kind: 'bot', userId: 'usr_x' }] };
     const script = create();
-    for (const answer of [[], [], bots]) script.running[0]?.answer(answer);
+    for (const answer of [[], [], guests]) script.running[0]?.answer(answer);
     assert.equal(reasonOf(script), 'ENCRYPTION_MISMATCH');
     const request = { conversationId: ID, userIds: userIds(1) };
     script.ask({ call: { method: 'Conversations.AddMembers', request } });
-    for (const answer of [[], [], { encryption: 'mls' }, bots]) script.running[0]?.answer(answer);
+    for (const answer of [[], [], { encryption: 'mls' }, bots, { accounts: [] }])
+      script.running[0]?.answer(answer);
     assert.equal(reasonOf(script), 'ENCRYPTION_MISMATCH');
   });
 });

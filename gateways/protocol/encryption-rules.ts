@@ -29,11 +29,11 @@ export function* mustChangeKeys({ ciphertext, welcome }: Sealed): Routine<void> 
   if (next !== 'welcome') throw badField('body.sealed.welcome', 'is no Welcome');
 }
 
-/** One of the users who has no keys, because it is a bot, a guest or a service. */
-export function* keylessOf(
+/** Those of the users who are bots, guests or services. */
+export function* othersThanPeople(
   users: readonly Uint8Array[],
   caller: Caller,
-): Routine<string | undefined> {
+): Routine<Plain<SearchUsersResponse>['users']> {
   const ids = users.map((user) => encodeId('usr', user));
   const asks: Ask[] = [];
   for (let at = 0; at < ids.length; at += USERS_AT_ONCE) {
@@ -41,18 +41,21 @@ export function* keylessOf(
     asks.push({ ask: 'identity', method: 'Users.Search', caller, request });
   }
   const pages = (yield asks) as readonly Plain<SearchUsersResponse>[];
-  const found = pages.flatMap((page) => page.users).find(({ kind }) => kind !== 'person');
-  return found?.userId;
+  return pages.flatMap((page) => page.users).filter(({ kind }) => kind !== 'person');
 }
 
-/** Refuses bots and guests with ENCRYPTION_MISMATCH, and with KEYS_EXHAUSTED people for whom nobody can encrypt. */
+/**
+ * Refuses with KEYS_EXHAUSTED people for whom nobody can encrypt yet, and with ENCRYPTION_MISMATCH those for whom waiting
+ * does not help: guests, services, and bots whose program has put no keys.
+ */
 export function* mustHaveKeys(users: readonly Uint8Array[], caller: Caller): Routine<void> {
-  const userId = yield* keylessOf(users, caller);
-  if (userId !== undefined)
+  const others = yield* othersThanPeople(users, caller);
+  const keyless = others.find(({ kind }) => kind !== 'bot');
+  if (keyless !== undefined)
     throw new ParleyError(
       'ENCRYPTION_MISMATCH',
-      'bots and guests have no keys, and cannot be in an encrypted conversation',
-      { userId },
+      'guests and services have no keys, and cannot be in an encrypted conversation',
+      { userId: keyless.userId },
     );
   const ids = users.map((user) => encodeId('usr', user));
   const asks: Ask[] = [];
@@ -62,6 +65,13 @@ export function* mustHaveKeys(users: readonly Uint8Array[], caller: Caller): Rou
   }
   const pages = (yield asks) as readonly Pick<Plain<GetKeysResponse>, 'accounts'>[];
   const having = new Set(pages.flatMap(({ accounts }) => accounts.map((one) => one.userId)));
+  const bot = others.find(({ userId }) => !having.has(userId));
+  if (bot !== undefined)
+    throw new ParleyError(
+      'ENCRYPTION_MISMATCH',
+      'this bot has no keys, and cannot be in an encrypted conversation',
+      { userId: bot.userId },
+    );
   const lacking = ids.find((id) => !having.has(id));
   // Nobody could write there any more.
   if (lacking !== undefined)

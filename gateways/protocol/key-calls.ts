@@ -1,12 +1,10 @@
 /**
- * Keys for end-to-end encryption, which people with an account have and nobody else. What is asked of them the identity
+ * Keys for end-to-end encryption, which people with an account and bots that read have. What is asked of them the identity
  * service answers; here is counted how many packages of others somebody takes, because each is good for one conversation.
  */
-import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { ClaimKeysRequest } from '../../proto/gen/parley/client/v1/keys_pb.ts';
 import { parseUsers } from './acquaintance.ts';
-import { isBot } from './bots.ts';
 import type { Caller } from './caller.ts';
 import type { MethodName } from './method-names.ts';
 import { waitForSpace, type Routine } from './routine.ts';
@@ -24,8 +22,6 @@ export function isOfKeys(method: MethodName): method is KeyMethod {
 
 /** The request was read by the method's own type. */
 export function* keyCall(method: KeyMethod, request: object, caller: Caller): Routine<Answered> {
-  if (isBot(caller))
-    throw new ParleyError('SCOPE_REQUIRED', 'bots have no keys: this is for people', { method });
   if (method === 'Keys.Claim') {
     const { userIds } = request as Plain<ClaimKeysRequest>;
     yield [{ ask: 'claim', count: parseUsers(userIds, 'userIds').length, caller }];

@@ -9,7 +9,7 @@ import { ID_BYTES, messageIdRaw, readMessageId, SEQUENCE_MAX } from '../../core/
 import type { Plain } from '../../proto/codec.ts';
 import type { DirectoryAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Caller } from './caller.ts';
-import { keylessOf } from './encryption-rules.ts';
+import { othersThanPeople } from './encryption-rules.ts';
 import { nameMedia, type Naming } from './media-calls.ts';
 import { messageAt } from './one-message.ts';
 import { query, unknownUsers, type Routine } from './routine.ts';
@@ -20,7 +20,7 @@ export function* vetoOf(send: Asked, caller: Caller): Routine<Reason | undefined
   const { peer, forwardOf, mediaIds, commit } = send;
   if (peer !== undefined && (yield* isSurelyUnknown(peer))) return 'USER_UNKNOWN';
   const founds = peer !== undefined && commit?.mlsEpoch === 0;
-  if (founds && (yield* isSurelyKeyless([peer, caller.user], caller))) return 'ENCRYPTION_MISMATCH';
+  if (founds && (yield* isSurelyPlain([peer, caller.user], caller))) return 'ENCRYPTION_MISMATCH';
   const veto = forwardOf === undefined ? undefined : yield* ofForwarded(forwardOf, caller);
   return veto === undefined && mediaIds.length > 0 ? yield* nameMedia(send, caller) : veto;
 }
@@ -39,10 +39,13 @@ function* isSurelyUnknown(user: Uint8Array): Routine<boolean> {
   }
 }
 
-/** If they cannot be looked up now the send goes on: at worst a bot gets what it cannot read. */
-function* isSurelyKeyless(users: readonly Uint8Array[], caller: Caller): Routine<boolean> {
+/**
+ * A direct is encrypted between people alone. If they cannot be looked up now the send goes on: at worst a bot gets what
+ * it cannot read.
+ */
+function* isSurelyPlain(users: readonly Uint8Array[], caller: Caller): Routine<boolean> {
   try {
-    return (yield* keylessOf(users, caller)) !== undefined;
+    return (yield* othersThanPeople(users, caller)).length > 0;
   } catch {
     return false;
   }

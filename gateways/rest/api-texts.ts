@@ -281,7 +281,7 @@ PutKeysRequest.replace: The account begins anew, or changes its keys: another ac
 PutKeysResponse.packages: Packages that are left, the last one not counted.
 GetKeysRequest.userIds: At most 200; empty = the caller.
 GetKeysResponse.accounts: Accounts without any keys are absent.
-AccountKeys.ready: Every device of the account that was active within 30 days can read encrypted conversations.
+AccountKeys.ready: Every device of the account that was active within 30 days can read encrypted conversations. Never of a bot.
 AccountKeys.sinceTimeMs: When accountKey was first put.
 AccountKeys.packages: Of the caller's own account alone: packages that are left.
 ClaimKeysRequest.userIds: At most 200.

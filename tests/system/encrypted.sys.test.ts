@@ -1,10 +1,24 @@
 /** Encrypted conversations on a real server, which sees noise: what it does for them all the same. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { type Client, type Conversation, createClient, memoryStore } from '@parley/sdk';
+import { botCredential } from '@parley/sdk/auth';
+import { type EndToEnd, endToEnd } from '@parley/sdk/e2ee';
+import { nodeWebSocket } from '@parley/sdk/node';
 import { after, before, describe, it } from 'mocha';
+import { person } from './conformance/accounts.ts';
+import { until } from './life-kit.ts';
 import { Sender, someBytes, type Json } from './media-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
+/** What the client opens rows with. */
+type SealingPort = ReturnType<EndToEnd['connect']>;
+
+const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
+const WAIT_MS = 30_000;
 const WELCOME = Buffer.from('0001000300010000', 'hex');
 const SCHEME = { scheme: 'parley.mls', version: 1 };
 
@@ -16,6 +30,42 @@ function commit(mlsEpoch: number, more: Json = {}): Json {
 function noise(mlsEpoch: number, more: Json = {}): Json {
   const ciphertext = someBytes(300).toString('base64');
   return { sealed: { ...SCHEME, kind: 'app', mlsEpoch, ciphertext, countable: true, ...more } };
+}
+
+/** The SDK in Node, which keeps nothing over a restart. */
+class Program {
+  readonly e2ee = endToEnd();
+  /** Texts that it was told of as they came. */
+  readonly heard: string[] = [];
+  client!: Client;
+
+  async start(url: string, token: string, phase: 'ready' | 'locked'): Promise<void> {
+    const { e2ee } = this;
+    const credential = botCredential({ url, token });
+    const transports = [await nodeWebSocket()];
+    this.client = createClient({ url, credential, store: memoryStore(), transports, e2ee });
+    this.client.on('message', ({ row }) => this.heard.push(row.content?.text?.body ?? ''));
+    await this.client.start();
+    await until(() => e2ee.state.get().phase === phase, `the keys are ${phase}`, WAIT_MS);
+  }
+
+  hears(text: string): Promise<void> {
+    return until(() => this.heard.includes(text), `"${text}" is heard`, WAIT_MS);
+  }
+
+  /** What its keys make of messages that somebody else hands it. */
+  async opens(id: string, messages: readonly Json[]): Promise<readonly string[]> {
+    const rows = messages.map((one) => ({ ...one, ...(one['content'] as Json) }));
+    const sealed = rows.filter((row) => 'sealed' in row) as unknown as Parameters<
+      SealingPort['open']
+    >[1];
+    const bodies = await (this.e2ee as unknown as SealingPort).open(id, sealed);
+    return bodies.flatMap((body) => body?.message?.text?.body ?? []);
+  }
+}
+
+async function write(chat: Conversation, body: string): Promise<void> {
+  await chat.send({ text: { body } }).accepted;
 }
 
 describe('encrypted conversations', () => {
@@ -32,7 +82,11 @@ describe('encrypted conversations', () => {
     const keys = { accountKey: someBytes(32).toString('base64'), lastPackage: 'AAAA' };
     for (const each of [ana, bob, cyd]) await each.get('POST /v1/keys', keys);
   });
-  after(() => server.remove());
+  const programs = [new Program(), new Program(), new Program()] as const;
+  after(async () => {
+    for (const { client } of programs) await (client as Client | undefined)?.stop();
+    await server.remove();
+  });
 
   const say = (who: Sender, to: string, body: Json): Promise<Json> =>
     who.get(`POST /v1/conversations/${to}/messages`, { body });
@@ -107,6 +161,56 @@ describe('encrypted conversations', () => {
     await dan.get('POST /v1/keys', keys);
     const { memberCount } = await dan.get(`POST ${invite}:accept`, {});
     assert.equal(memberCount, 2);
+  });
+
+  it('of groups take a bot that has keys, which reads from its coming to its removal', async () => {
+    const env = { ...process.env, ...server.settings };
+    const parley = (...words: string[]): Promise<{ stdout: string }> =>
+      promisify(execFile)(process.execPath, [PARLEY, ...words], { env });
+    await parley('bot', 'add', 'echo');
+    const token = (await parley('bot', 'token', 'echo')).stdout.trim();
+    const { userId } = await botCredential({ url: server.url, token })();
+    const { accessToken, userId: eveId } = await person(server.url, 'eve');
+    const [eve, first, bot] = programs;
+    const eveAsks = new Sender(server, accessToken, eveId);
+    await eve.start(server.url, accessToken, 'ready');
+    const group = eve.client.encrypted?.createGroup({ name: 'crew', members: [] }) ?? assert.fail();
+    const { id } = group;
+    await write(group, 'before');
+    await assert.rejects(group.members.add([userId]), { reason: 'ENCRYPTION_MISMATCH' });
+
+    await first.start(server.url, token, 'ready');
+    const code = await first.e2ee.newRecoveryCode();
+    await group.members.add([userId]);
+    await write(group, 'ping');
+    await first.hears('ping');
+    await write(first.client.conversation(id), 'pong');
+    await eve.hears('pong');
+    await group.members.load();
+    assert.ok(group.members.get().items.some((member) => member.userId === userId));
+    await until(() => eve.client.people.get(userId).get()?.kind === 'bot', 'it is a bot', WAIT_MS);
+    await assert.rejects(group.bots.run(userId, '/secret'), /the server would read this/);
+    const run = { userId, text: '/secret', requestId: crypto.randomUUID() };
+    const line = `POST /v1/conversations/${id}:run`;
+    assert.equal(await refusal(eveAsks, line, run), '400 ENCRYPTION_MISMATCH');
+    const direct = eve.client.direct(userId);
+    await write(direct, 'alone');
+    await first.hears('alone');
+    assert.equal(direct.info.get().encrypted, false);
+
+    await first.client.stop();
+    await bot.start(server.url, token, 'locked');
+    await bot.e2ee.recover(code);
+    await write(group, 'again');
+    await bot.hears('again');
+
+    await group.members.remove(userId);
+    await write(group, 'behind');
+    const { messages } = await eveAsks.get(`GET /v1/conversations/${id}/messages`);
+    const opened = async (who: Program): Promise<readonly string[]> =>
+      (await who.opens(id, messages as Json[])).toSorted();
+    assert.deepEqual(await opened(eve), ['again', 'before', 'behind', 'ping', 'pong']);
+    assert.deepEqual(await opened(bot), ['again', 'ping', 'pong']);
   });
 
   it('of groups have no name, and want a commit whenever members change', async () => {

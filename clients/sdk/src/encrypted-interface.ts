@@ -14,7 +14,7 @@ export interface Encrypted {
    * Everybody in it needs keys.
    */
   createGroup(group: Pick<NewGroup, 'name' | 'members'>): Conversation;
-  /** Who of them cannot be in an encrypted group: bots, guests, and people whose devices have no keys yet. */
+  /** Who of them cannot be in an encrypted group: guests, and people and bots that have no keys yet. */
   withoutKeys(users: readonly UserId[]): Promise<readonly UserId[]>;
   /** Somebody is about to search: what is on this device is made ready, so that the first answer is as quick as others. */
   prepareSearch(): void;

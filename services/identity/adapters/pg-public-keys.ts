@@ -34,11 +34,15 @@ const PUT_DEVICE = `insert into keyed_devices (device_id, user_id)
 const LEFT =
   'select count(*) as packages from key_packages where user_id = $1 and package is not null';
 
-/** Sessions that have ended say nothing of a device. */
+/**
+ * Sessions that have ended say nothing of a device. A bot is never ready: its directs stay in the clear, where its buttons,
+ * its hidden commands and its other tokens work.
+ */
 const FIND: Statement = {
   name: 'account_keys_find',
   text: `select k.user_id, k.account_key, k.since_at,
-      not exists (select 1 from sessions s join devices d on d.device_id = s.device_id
+      not exists (select 1 from users u where u.user_id = k.user_id and u.kind = 'bot')
+      and not exists (select 1 from sessions s join devices d on d.device_id = s.device_id
         where s.user_id = k.user_id and s.revoked_at is null
           and s.refresh_expires_at > $3 and s.expires_at > $3
           and greatest(s.last_seen_at, d.last_seen_at) > $4

@@ -7,7 +7,7 @@ import type { Key } from '../message-interface.ts';
 import type { NewGroup } from '../encrypted-interface.ts';
 import type { Sealing } from '../protocol/content-port.ts';
 import type { Body, ConversationId, Sequence, UserId } from '../protocol/contract.ts';
-import { isForLater, reasonOf, retryAfterMsOf } from '../protocol/errors.ts';
+import { ClientError, isForLater, reasonOf, retryAfterMsOf } from '../protocol/errors.ts';
 import type { Reason } from '../protocol/reasons.ts';
 import type { CacheTable, StorePut } from '../storage/store-port.ts';
 import type { SyncEvent } from '../sync/sync-machine.ts';
@@ -177,6 +177,9 @@ class LiveSealed implements SealedConversations {
         return isHere ? (this.#reactors(request as ReactorsRequest) as Promise<T>) : undefined;
       case 'Reports.Create':
         return isHere ? this.#withShown(request as ReportRequest).then(ask) : undefined;
+      case 'Bots.Press':
+      case 'Bots.Run':
+        return isHere ? Promise.reject(wouldBeRead()) : undefined;
       default:
         return undefined;
     }
@@ -283,6 +286,11 @@ class LiveSealed implements SealedConversations {
     }
     return { ...request, shown };
   }
+}
+
+/** Presses and hidden commands reach a bot through the server, so they do not leave the device. */
+function wouldBeRead(): ClientError {
+  return new ClientError('ENCRYPTION_MISMATCH', 'the server would read this: send a message');
 }
 
 /** Beside the sealed bytes stands what the server acts on. */

@@ -21,9 +21,9 @@ export const deEncryption: typeof enEncryption = {
   plainByAge: 'Dieses Gespräch begann, bevor ihr es beide hattet, und bleibt, wie es ist.',
 
   encryptGroupNote:
-    'Nur die Geräte der Mitglieder können lesen, was geschrieben wird und wie die Gruppe heißt. Bots und Gäste können nicht mitmachen. Das lässt sich später nicht ändern.',
+    'Nur die Geräte der Mitglieder können lesen, was geschrieben wird und wie die Gruppe heißt. Gäste und Bots ohne Schlüssel können nicht mitmachen. Das lässt sich später nicht ändern.',
   noKeysYet: (name) => `${name} kann das erst lesen, wenn Parley dort einmal geöffnet wurde.`,
-  botInTheWay: (name) => `${name} ist ein Bot, und Bots können nicht in verschlüsselte Gruppen.`,
+  botInTheWay: (name) => `${name} ist ein Bot, der verschlüsselte Gruppen nicht lesen kann.`,
   newMembersRead: 'Neue können lesen, was nach ihnen kommt: Die Gruppe ist verschlüsselt.',
   pictureIsSeen: 'Wer diesen Server betreibt, sieht das Bild.',
   noGuestsHere: 'Die Gruppe ist verschlüsselt. Dafür braucht man ein Konto.',

@@ -21,9 +21,9 @@ export const enEncryption = {
 
   // Groups
   encryptGroupNote:
-    'Only its members’ devices can read what is written, and what the group is called. Bots and guests cannot take part. This cannot be changed later.',
+    'Only its members’ devices can read what is written, and what the group is called. Guests and bots without keys cannot take part. This cannot be changed later.',
   noKeysYet: (name: string) => `${name} cannot read this until they have opened Parley once.`,
-  botInTheWay: (name: string) => `${name} is a bot, and bots cannot be in encrypted groups.`,
+  botInTheWay: (name: string) => `${name} is a bot that cannot read encrypted groups.`,
   newMembersRead: 'New people can read what comes after them: the group is encrypted.',
   pictureIsSeen: 'Whoever runs this server sees the picture.',
   noGuestsHere: 'The group is encrypted, which takes an account.',

@@ -130,7 +130,7 @@ export type AccountKeys = Message<"parley.client.v1.AccountKeys"> & {
   accountKey: Uint8Array;
 
   /**
-   * Every device of the account that was active within 30 days can read encrypted conversations.
+   * Every device of the account that was active within 30 days can read encrypted conversations. Never of a bot.
    *
    * @generated from field: bool ready = 3;
    */
