@@ -28,7 +28,7 @@ import { identitySlice } from './config-slices.ts';
 import type { Config } from './config-table.ts';
 import { takeDataDirectory } from './data-directory.ts';
 import { EmbeddedPostgres, runningPostgres, type PostgresConnection } from './embedded-postgres.ts';
-import { secretWrap } from './key-wrap.ts';
+import { secretWrap, type SecretWrap } from './key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from './real-time.ts';
 import { mailerOf, providerOf } from './sign-in-parts.ts';
 
@@ -248,13 +248,19 @@ export async function copyEmbeddedAccounts(config: Config): Promise<number> {
   }
 }
 
+/** By which the accounts' own keys are wrapped, of a server that has run. */
+export function keyWrapOf({ keyFile }: Config): SecretWrap {
+  return secretWrap(
+    openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM }).secret,
+  );
+}
+
 async function administrationOn(
   config: Config,
   target: DatabaseTarget,
   explained: (error: ParleyError) => ParleyError = (error) => error,
 ): Promise<OpenAdministration> {
-  const secret = openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
-  const stores = new PgStores({ target, poolMax: 1, keyWrap: secretWrap(secret.secret) });
+  const stores = new PgStores({ target, poolMax: 1, keyWrap: keyWrapOf(config) });
   const passwords = passwordThreads(config, 1);
   const close = async (): Promise<void> => {
     await passwords.stop();

@@ -95,6 +95,12 @@ describe('a node without data', () => {
     assert.ok(existsSync(join(dataDir, 'cluster.json')), 'nothing was touched');
   });
 
+  it('takes the file that the version before can read, as long as any node has one', async () => {
+    const [finished, held] = ['{"level":7,"epoch":5}', '{"epoch":5}'];
+    await find(4, [[finished, held].map((clusterFile) => ({ clusterFile, isFounding: false }))]);
+    assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), held);
+  });
+
   it('keeps the number that its data were made under', () => {
     keepNodeNumber(dataDir, 2);
     keepNodeNumber(dataDir, 2);

@@ -45,7 +45,8 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
       (answer): answer is Introduction => (answer?.clusterFile ?? '') !== '',
     );
     // A node that was away while the others were recovered still has the identity of before.
-    const [known] = members.toSorted((a, b) => epochIn(b) - epochIn(a));
+    // While any node holds an upgrade, or is of the version before, its file is the one that all can read.
+    const [known] = members.toSorted((a, b) => epochIn(b) - epochIn(a) || levelIn(a) - levelIn(b));
     if (known !== undefined) {
       const isFounding =
         nodes.includes(node) && members.every((answer) => answer?.isFounding === true);
@@ -82,6 +83,10 @@ export function forgetCluster(dataDir: string): void {
 
 function epochIn({ clusterFile }: Introduction): number {
   return Number(/"epoch":(\d+)/.exec(clusterFile)?.[1] ?? 0);
+}
+
+function levelIn({ clusterFile }: Introduction): number {
+  return Number(/"level":(\d+)/.exec(clusterFile)?.[1] ?? 0);
 }
 
 /** What this node tells one that looks for its cluster. */

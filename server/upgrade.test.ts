@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { FEATURE_LEVEL_MAX } from '../broker/conversation/features.ts';
+import { upgradeTroubles } from './admin/troubles.ts';
 import { keepLevel, openCluster, readCluster, renewCluster } from './cluster.ts';
 import type { SecretWrap } from './key-wrap.ts';
 import { createLogger } from './log.ts';
@@ -37,6 +38,12 @@ describe('the feature level of a data directory', () => {
     assert.deepEqual([start('hold'), file()], [1, BEFORE]);
     assert.deepEqual([start('finish'), file()], [FEATURE_LEVEL_MAX, FINISHED]);
     assert.deepEqual([start('hold'), file()], [FEATURE_LEVEL_MAX, FINISHED]);
+  });
+
+  it('the doctor names an upgrade for as long as it is held', () => {
+    put(BEFORE);
+    assert.match(upgradeTroubles(start('hold'))[0]?.what ?? '', /holds an upgrade/);
+    assert.deepEqual(upgradeTroubles(start('finish')), []);
   });
 
   it('a new one has nothing to hold', () => {

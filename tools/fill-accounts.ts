@@ -4,16 +4,14 @@
  * session and an entry in the audit log. Nobody can sign in to them.
  */
 import { encodeId, encodeUuid, newRawId } from '../core/ids.ts';
-import { databaseOf } from '../server/accounts.ts';
+import { databaseOf, keyWrapOf } from '../server/accounts.ts';
 import { loadConfig } from '../server/config.ts';
-import { secretWrap } from '../server/key-wrap.ts';
 import { REAL_RANDOM } from '../server/real-time.ts';
 import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
 import { Database } from '../services/identity/adapters/database.ts';
 import { sealedForm } from '../services/identity/adapters/names-form.ts';
 import { Sealing } from '../services/identity/adapters/sealing.ts';
 import type { Sealer } from '../services/identity/sealer.ts';
-import { openKeyFile } from '../storage-engine/key-file.ts';
 
 const AT_ONCE = 2000;
 const GIVEN_NAMES = ['Ana', 'Bo', 'Chiara', 'Dmitri', 'Eun-ji', 'Farid', 'Greta'];
@@ -65,12 +63,8 @@ const database = new Database({ target, poolMax: 1 });
 try {
   const found = await database.session((session) => session.run('select 1 from users limit 1'));
   if (found.length > 0) throw new TypeError('that server has accounts already');
-  const { secret } = openKeyFile(config.keyFile, {
-    isDataDirectoryNew: false,
-    random: REAL_RANDOM,
-  });
   const sealing = new Sealing(database);
-  await sealing.open(secretWrap(secret));
+  await sealing.open(keyWrapOf(config));
   for (let first = 0; first < Number(count); first += AT_ONCE) {
     const length = Math.min(AT_ONCE, Number(count) - first);
     await add(

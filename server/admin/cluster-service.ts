@@ -32,7 +32,7 @@ import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { REPLICAS_UNSAID, clusterView, type AskedNode } from './cluster-view.ts';
 import { diskOf } from './disk-use.ts';
 import { nodeMethod } from './node-methods.ts';
-import { certificateTroubles, SLOW_WITHIN_MS, troublesOf } from './troubles.ts';
+import { certificateTroubles, SLOW_WITHIN_MS, troublesOf, upgradeTroubles } from './troubles.ts';
 
 export interface ClusterServiceParts {
   readonly config: Config;
@@ -328,6 +328,7 @@ export class ClusterService implements ClusterHandlers {
     const found = [
       ...troublesOf(workers()?.metrics() ?? [], slow ?? []),
       ...(await certificateTroubles(config, now)),
+      ...upgradeTroubles(this.#parts.cluster()?.level),
     ];
     return found.map((trouble) => ({ node: config.nodeId, ...trouble }));
   }

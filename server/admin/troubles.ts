@@ -1,6 +1,7 @@
 /** What a node finds wrong with itself, beside what the cluster's view shows: for `parley doctor`. */
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { SlowMoment } from '../../core/slow-moments.ts';
 import type { Config } from '../config-table.ts';
@@ -62,6 +63,17 @@ export function troublesOf(
       advice: 'see what else writes there, and look at the kernel’s log for errors of the disk',
     });
   return found;
+}
+
+/** `level`: up to which the node takes part; undefined = it does not know its cluster yet. */
+export function upgradeTroubles(level: number | undefined): readonly Trouble[] {
+  if (level === undefined || level === FEATURE_LEVEL_MAX) return [];
+  return [
+    {
+      what: 'holds an upgrade: what the version before does not know is refused',
+      advice: 'once you need no way back, restart it with PARLEY_UPGRADE=finish',
+    },
+  ];
 }
 
 /** Certificates from files that end soon or have ended. */
