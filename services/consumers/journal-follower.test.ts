@@ -96,26 +96,6 @@ describe('following the journals', () => {
     assert.deepEqual(taker.taken, ['0:6', '0:7', '1:8']);
   });
 
-  it('where nothing happens it asks once a second, and as often as before after the next change', async () => {
-    const [journal, taker] = [new Counted(1), new Taker()];
-    const { changes } = journal;
-    let asked = 0;
-    journal.changes = (shard, after) => {
-      asked++;
-      return changes(shard, after);
-    };
-    const time = follow(journal, new Held(0), taker);
-    await time.advance(31_000);
-    asked = 0;
-    await time.advance(10_000);
-    assert.equal(asked, 10);
-    journal.heads[0] = 2;
-    await time.advance(1000);
-    journal.heads[0] = 3;
-    await time.advance(100);
-    assert.deepEqual(taker.taken, ['0:2', '0:3']);
-  });
-
   it('a shard without a leader keeps nothing from the others, and is taken when it has one', async () => {
     const [journal, taker] = [new Counted(1, 1), new Taker()];
     const time = follow(journal, new Held(0, 1), taker);

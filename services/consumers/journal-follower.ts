@@ -51,9 +51,6 @@ interface Asked {
 const LOOK_MS_MAX = 200;
 /** After a failure, and while this worker holds nothing. */
 const AGAIN_MS: number = RENEW_MS;
-/** Where nothing has changed for so long, shards are asked less often: the next change is seen that much later. */
-const QUIET_AFTER_MS = 30_000;
-const QUIET_REST_MS = 1000;
 /** Above every index: asked for what changed above it, a shard answers with where it is. */
 const NOW = Number.MAX_SAFE_INTEGER;
 
@@ -65,7 +62,6 @@ export class JournalFollower {
   /** Why shards could not be read. */
   readonly #away = new Map<number, string>();
   #renewMs = -Infinity;
-  #changedMs: number | undefined;
   #isStopped = false;
   #wake: () => void = () => undefined;
   /** The last failure, which is logged once. */
@@ -149,11 +145,7 @@ export class JournalFollower {
       looks.length === this.#held.size && failed.size === 0 && looks.every((one) => !one.hasMore);
     if (this.#isStopped) return 0;
     const restMs = await consumer.rested(isComplete, beganMs);
-    if (looks.some(({ hasMore }) => hasMore)) return 0;
-    const nowMs = clock.monotonicMs();
-    const isQuiet = isComplete && looks.every(({ changes }) => changes.conversations.length === 0);
-    if (!isQuiet || this.#changedMs === undefined) this.#changedMs = nowMs;
-    return nowMs - this.#changedMs < QUIET_AFTER_MS ? restMs : Math.max(restMs, QUIET_REST_MS);
+    return looks.some(({ hasMore }) => hasMore) ? 0 : restMs;
   }
 
   async #hold(): Promise<void> {
