@@ -94,10 +94,7 @@ async function measured(
   { nodes, hasSearch, cases }: ClusterCases,
   options: BenchOptions,
 ): Promise<readonly (readonly [Case, Figures])[]> {
-  // The embedded PostgreSQL has too few connections for the usual pools of five nodes.
-  const pools = nodes > 3 && { PARLEY_POSTGRES_POOL_MAX: '1' };
-  const features = !hasSearch && { PARLEY_FEATURES_OFF: 'search' };
-  const server = await startCluster({ ...pools, ...features }, nodes);
+  const server = await startCluster(hasSearch ? {} : { PARLEY_FEATURES_OFF: 'search' }, nodes);
   try {
     const users = await makeUsers(server.url, 'model', PEOPLE);
     const senders = users.map((_, user) => ({

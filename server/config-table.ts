@@ -243,7 +243,7 @@ export const CONFIG_TABLE: ConfigTable = {
     4,
     'connections',
     { min: 1, max: 8 },
-    'Connections to PostgreSQL that one process opens at most, beside two for `PARLEY_PROJECTIONS`.',
+    'Connections to PostgreSQL that one node opens at most for accounts. Files, search, push and events have their own: allow 35 for each node in `max_connections`.',
   ),
   projections: choice(
     ['off', 'on'],

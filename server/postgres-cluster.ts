@@ -39,7 +39,8 @@ const ADVICE =
 const SETTINGS: Readonly<Record<string, string>> = {
   shared_buffers: '32MB',
   huge_pages: 'off',
-  max_connections: '40',
+  // The nine nodes that `parley cluster` starts at most share this server, and each may open 35.
+  max_connections: '320',
   superuser_reserved_connections: '2',
   work_mem: '4MB',
   maintenance_work_mem: '16MB',
