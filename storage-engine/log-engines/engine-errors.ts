@@ -1,0 +1,40 @@
+/** What all engines refuse, in the same words. None of them holds a URL, which may hold a password. */
+import { ParleyError } from '../../core/errors.ts';
+import { invariant } from '../../core/invariant.ts';
+import { RECORD_BYTES_MAX, type LogEngine, type ShardRecord } from './contract.ts';
+
+export type Logs = Parameters<LogEngine['open']>[0];
+
+/** It may pass: the caller tries again. */
+export function unavailable(message: string, cause?: unknown): ParleyError {
+  return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause, retryAfterMs: 1_000 });
+}
+
+/** It lasts until an operator changes the setting or the engine. */
+export function misconfigured(message: string, cause?: unknown): ParleyError {
+  return new ParleyError('BAD_FIELD', message, { field: 'logUrl' }, { cause });
+}
+
+export function closed(): ParleyError {
+  return new ParleyError('DRAINING', 'the connection to the log engine is closed');
+}
+
+/** `where` names the place of the logs, such as "the topic parley.log". */
+export function checkSameLogs(where: string, logs: { found: Logs; wanted: Logs }): void {
+  const { found, wanted } = logs;
+  if (found.cluster !== wanted.cluster)
+    throw misconfigured(
+      `${where} holds the logs of another cluster (${found.cluster}; this one is ${wanted.cluster}): give each cluster a place of its own in PARLEY_LOG_URL`,
+    );
+  if (found.shards !== wanted.shards)
+    throw misconfigured(
+      `${where} holds the logs of ${found.shards} shards, and this cluster has ${wanted.shards}`,
+    );
+}
+
+export function checkRecords(records: readonly ShardRecord[], shards: number): void {
+  for (const { shard, bytes } of records) {
+    invariant(shard >= 0 && shard < shards, 'log-engine.shard-is-open', { shard, shards });
+    invariant(bytes.length <= RECORD_BYTES_MAX, 'log-engine.record-fits', { bytes: bytes.length });
+  }
+}

@@ -1,0 +1,266 @@
+/**
+ * The twin of the engines that others run, for tests and the simulator. `MemoryLogs` is the engine's own machine and
+ * outlives the nodes; `connect` gives a node its end. Weak, it takes every liberty that the contract leaves.
+ */
+import type { Random, Timers } from '../../core/clock.ts';
+import type {
+  Durability,
+  Feed,
+  FeedListener,
+  LogBounds,
+  LogEngine,
+  ShardRecord,
+  StoredRecord,
+} from './contract.ts';
+import { checkRecords, checkSameLogs, closed, unavailable, type Logs } from './engine-errors.ts';
+
+/** Shares of all appends, while the engine is weak. */
+const WEAK = { rejected: 0.03, doubled: 0.05, slow: 0.03 } as const;
+const USUAL_MS_MAX = 4;
+const SLOW_MS_MAX = 400;
+/** Longer than an election, so that a record of an owner may come after the claim of the next. */
+const LATE_MS_MAX = 8_000;
+/** After this long a call to an engine that is away is rejected, and a feed looks again. */
+const AWAY_MS = 200;
+const SHOWN_AT_ONCE_MAX = 64;
+
+interface ShardLog {
+  records: StoredRecord[];
+  trimmed: number;
+  last: number;
+}
+
+export class MemoryLogs {
+  /** Both may be changed at any time. What a weak engine still owes comes all the same. */
+  isWeak: boolean;
+  isAway = false;
+  /** How often each liberty was taken, so that a test can tell that it met them. */
+  readonly liberties = { rejected: 0, doubled: 0, late: 0 };
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly watchers = new Set<() => void>();
+  #logs: Logs | undefined;
+  #shards: ShardLog[] = [];
+
+  constructor(options: { timers: Timers; random: Random; isWeak?: boolean }) {
+    this.timers = options.timers;
+    this.random = options.random;
+    this.isWeak = options.isWeak ?? false;
+  }
+
+  /** Answers and feeds come on `timers`, the node's own: they end with the node, and what it sent does not. */
+  connect(timers: Timers = this.timers): MemoryLogEngine {
+    return new MemoryLogEngine(this, timers);
+  }
+
+  open(wanted: Logs): void {
+    if (this.#logs === undefined) {
+      this.#logs = wanted;
+      const empty = (): ShardLog => ({ records: [], trimmed: 0, last: 0 });
+      this.#shards = Array.from({ length: wanted.shards }, empty);
+    }
+    checkSameLogs('the memory', { found: this.#logs, wanted });
+  }
+
+  get shards(): readonly Readonly<ShardLog>[] {
+    return this.#shards;
+  }
+
+  store(records: readonly ShardRecord[]): number[] {
+    const positions = records.map(({ shard, bytes }) => {
+      const log = this.#shards[shard] as ShardLog;
+      log.last += this.chance(0.1) ? 2 : 1;
+      log.records.push({ shard, bytes, position: log.last });
+      return log.last;
+    });
+    for (const wake of this.watchers) wake();
+    return positions;
+  }
+
+  trim(shard: number, through: number): void {
+    const log = this.#shards[shard] as ShardLog;
+    log.trimmed = Math.max(log.trimmed, Math.min(through, log.last));
+    log.records = log.records.filter(({ position }) => position > log.trimmed);
+  }
+
+  /** Never, unless the engine is weak. */
+  chance(share: number): boolean {
+    return this.isWeak && this.random.unit() < share;
+  }
+
+  /** One way between a node and the engine. Weak, what is sent later may arrive sooner. */
+  travel(timers: Timers, arrive: () => void): void {
+    if (!this.isWeak) return timers.soon(arrive);
+    const msMax = this.chance(WEAK.slow) ? SLOW_MS_MAX : USUAL_MS_MAX;
+    timers.after(Math.floor(this.random.unit() * msMax), arrive);
+  }
+}
+
+export class MemoryLogEngine implements LogEngine {
+  /** This node alone cannot reach the engine. */
+  isCutOff = false;
+  readonly #logs: MemoryLogs;
+  readonly #timers: Timers;
+  readonly #feeds = new Set<Feed>();
+  #isClosed = false;
+
+  constructor(logs: MemoryLogs, timers: Timers) {
+    this.#logs = logs;
+    this.#timers = timers;
+  }
+
+  async open(logs: Logs): Promise<Durability> {
+    await this.#call(() => this.#logs.open(logs));
+    return { promise: 'in the memory of this process', warnings: [] };
+  }
+
+  async append(given: readonly ShardRecord[]): Promise<readonly number[]> {
+    const logs = this.#logs;
+    checkRecords(given, logs.shards.length);
+    const records = given.map(({ shard, bytes }) => ({ shard, bytes: Uint8Array.from(bytes) }));
+    return this.#call(() => {
+      if (logs.chance(WEAK.rejected)) {
+        logs.liberties.rejected++;
+        this.#storeSome(records);
+        throw unavailable('the log engine gave no answer');
+      }
+      const positions = logs.store(records);
+      if (logs.chance(WEAK.doubled)) {
+        logs.liberties.doubled++;
+        this.#storeSome(records);
+      }
+      return positions;
+    });
+  }
+
+  feed(listener: FeedListener): Feed {
+    const isAway = (): boolean => this.#isAway();
+    const feed = new MemoryFeed({ logs: this.#logs, timers: this.#timers, listener, isAway });
+    this.#feeds.add(feed);
+    return feed;
+  }
+
+  bounds(): Promise<readonly LogBounds[]> {
+    return this.#call(() =>
+      this.#logs.shards.map(({ trimmed, last }) => ({ first: trimmed + 1, last })),
+    );
+  }
+
+  trim(shard: number, through: number): Promise<void> {
+    return this.#call(() => this.#logs.trim(shard, through));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...this.#feeds].map((feed) => feed.close()));
+  }
+
+  #isAway(): boolean {
+    return this.isCutOff || this.#logs.isAway;
+  }
+
+  /** All of them or any, at once or much later. */
+  #storeSome(records: readonly ShardRecord[]): void {
+    const logs = this.#logs;
+    const some = logs.chance(0.5) ? records : records.filter(() => logs.chance(0.5));
+    if (logs.chance(0.5)) return void logs.store(some);
+    logs.liberties.late++;
+    const delayMs = Math.floor(logs.random.unit() ** 3 * LATE_MS_MAX);
+    logs.timers.after(delayMs, () => void logs.store(some));
+  }
+
+  /** The engine may go away on the way there, and on the way back when the work is done. */
+  #call<T>(work: () => T): Promise<T> {
+    if (this.#isClosed) return Promise.reject(closed());
+    const logs = this.#logs;
+    return new Promise((resolve, reject) => {
+      const lose = (): void =>
+        void this.#timers.after(AWAY_MS, () => reject(unavailable('the log engine is away')));
+      const answer = (settle: () => void): void =>
+        logs.travel(this.#timers, () => (this.#isAway() ? lose() : settle()));
+      logs.travel(logs.timers, () => {
+        if (this.#isAway()) return lose();
+        try {
+          const result = work();
+          answer(() => resolve(result));
+        } catch (error) {
+          answer(() => reject(error));
+        }
+      });
+    });
+  }
+}
+
+interface FeedParts {
+  readonly logs: MemoryLogs;
+  readonly timers: Timers;
+  readonly listener: FeedListener;
+  readonly isAway: () => boolean;
+}
+
+class MemoryFeed implements Feed {
+  readonly #parts: FeedParts;
+  readonly #after = new Map<number, number>();
+  #isDue = false;
+  #isTroubled = false;
+  #isClosed = false;
+
+  constructor(parts: FeedParts) {
+    this.#parts = parts;
+  }
+
+  follow(shard: number, after: number): void {
+    if (this.#isClosed) return;
+    this.#after.set(shard, after);
+    this.#parts.logs.watchers.add(this.#wake);
+    this.#wake();
+  }
+
+  leave(shard: number): void {
+    this.#after.delete(shard);
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#after.clear();
+    this.#parts.logs.watchers.delete(this.#wake);
+    return Promise.resolve();
+  }
+
+  readonly #wake = (): void => {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#parts.logs.travel(this.#parts.timers, this.#look);
+  };
+
+  readonly #look = (): void => {
+    if (this.#isClosed) return;
+    const { timers, listener } = this.#parts;
+    const isAway = this.#parts.isAway();
+    if (isAway !== this.#isTroubled) {
+      this.#isTroubled = isAway;
+      listener.troubled(isAway ? unavailable('the log engine is away') : undefined);
+    }
+    if (isAway) return void timers.after(AWAY_MS, this.#look);
+    this.#isDue = false;
+    for (const shard of [...this.#after.keys()]) this.#show(shard);
+  };
+
+  #show(shard: number): void {
+    const { logs, listener } = this.#parts;
+    const [after, log] = [this.#after.get(shard), logs.shards[shard]];
+    if (after === undefined || log === undefined || after >= log.last) return;
+    if (after < log.trimmed) {
+      this.#after.delete(shard);
+      return listener.trimmed(shard);
+    }
+    const from = log.records.findLastIndex(({ position }) => position <= after) + 1;
+    const count = logs.chance(0.2) ? 1 : SHOWN_AT_ONCE_MAX;
+    const records = log.records.slice(from, from + count);
+    const through = records.at(-1)?.position ?? log.last;
+    this.#after.set(shard, through);
+    if (through < log.last) this.#wake();
+    // Copies, as from a network: a reader may open them in place.
+    listener.records(records.map((one) => ({ ...one, bytes: one.bytes.slice() })));
+  }
+}
