@@ -268,6 +268,8 @@ export interface StateStore {
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   /** Entries in order, from one snapshot. If one key or value of the range is damaged, the whole call is refused. */
   range(range: StateRange): Promise<StateEntry[]>;
+  /** What is stored now, to be read in many steps while writes go on. Its files stay until it is closed. */
+  view(): Promise<StateView>;
   /** Several may be filled at once; they are written one at a time, in the order of the `write` calls. */
   newBatch(): StateBatch;
   /** Deletes all keys in [gte, lt) by synced batches of bounded size, not as one atom. Returns how many. */
@@ -277,6 +279,12 @@ export interface StateStore {
    * as copying the store; closing cuts it short, and it is refused with problem `closed`.
    */
   compact(): Promise<void>;
+}
+
+/** It ends with its store at the latest. */
+export interface StateView extends Pick<StateStore, 'range'> {
+  /** No range may be under way. Once. */
+  close(): Promise<void>;
 }
 
 export interface StateOpening {

@@ -17,6 +17,7 @@ import {
   type StateOpening,
   type StateRange,
   type StateStore,
+  type StateView,
 } from './contract.ts';
 import { checkKey, keyAfter } from './keys.ts';
 import { storageError } from './storage-error.ts';
@@ -29,6 +30,10 @@ interface StateFaults {
 
 type Operation = { readonly key: string; readonly value: Uint8Array | undefined };
 type PendingBatch = { readonly operations: readonly Operation[] };
+type Moment = {
+  readonly names: readonly string[];
+  readonly contents: ReadonlyMap<string, Uint8Array>;
+};
 
 const CLEAR_KEYS_PER_BATCH = 4096;
 
@@ -166,11 +171,15 @@ export class MemoryStateStore implements StateStore {
     );
   }
 
-  async range(range: StateRange): Promise<StateEntry[]> {
+  range(range: StateRange): Promise<StateEntry[]> {
+    return this.#range(range);
+  }
+
+  async view(): Promise<StateView> {
     this.#mustBeOpen();
-    const found = this.#select(range);
-    await this.#read();
-    return found.map(({ key, value }) => ({ key, value: this.#verified(key, value) }));
+    const moment = { names: this.#names(), contents: new Map(this.#contents) };
+    await this.#turn();
+    return { range: (range) => this.#range(range, moment), close: () => Promise.resolve() };
   }
 
   newBatch(): StateBatch {
@@ -225,18 +234,25 @@ export class MemoryStateStore implements StateStore {
     }
   }
 
-  #select(range: StateRange): StateEntry[] {
+  async #range(range: StateRange, moment?: Moment): Promise<StateEntry[]> {
+    this.#mustBeOpen();
+    const found = this.#select(range, moment);
+    await this.#read();
+    return found.map(({ key, value }) => ({ key, value: this.#verified(key, value) }));
+  }
+
+  #select(range: StateRange, moment?: Moment): StateEntry[] {
     const limit = range.limit ?? STATE_RANGE_LIMIT_MAX;
     invariant(limit >= 1 && limit <= STATE_RANGE_LIMIT_MAX, 'state.range-limit', { limit });
     invariant(range.gte.length > 0 && range.lt.length > 0, 'state.range-bounds');
     if (compareBytes(range.gte, range.lt) >= 0) return [];
-    const names = this.#names();
+    const { names, contents } = moment ?? { names: this.#names(), contents: this.#contents };
     const from = firstAtLeast(names, nameOf(range.gte));
     const to = firstAtLeast(names, nameOf(range.lt));
     const found: StateEntry[] = [];
     for (let i = 0; i < to - from && found.length < limit; i++) {
       const name = names[range.reverse === true ? to - 1 - i : from + i] ?? '';
-      const value = this.#contents.get(name);
+      const value = contents.get(name);
       // Deleted since the names were sorted.
       if (value !== undefined) found.push({ key: Buffer.from(name, 'latin1'), value });
     }

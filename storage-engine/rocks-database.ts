@@ -46,6 +46,13 @@ export function loadBinding(): OpenDatabase {
   };
 }
 
+/** A transaction that writes nothing. Its first read fixes the moment of all later ones. */
+export function viewOfDatabase(database: Binding.RocksDatabase): Binding.Transaction {
+  const view = new (load().Transaction)(database.store);
+  view.getBinarySync(Buffer.of(0));
+  return view;
+}
+
 function load(): typeof Binding {
   const require = createRequire(import.meta.url);
   try {

@@ -25,6 +25,10 @@ class FakeRocks implements Rocks {
     return Promise.resolve([]);
   }
 
+  setView(): Promise<void> {
+    return Promise.resolve();
+  }
+
   async write(_: unknown, { sync }: { readonly sync: boolean }): Promise<void> {
     await this.#end(sync ? 'write synced' : 'write');
   }

@@ -71,6 +71,10 @@ export class RocksHandle {
     return this.#run((rocks) => rocks.range(range));
   }
 
+  setView(number: number, isOpen: boolean): Promise<void> {
+    return this.#run((rocks) => rocks.setView(number, isOpen));
+  }
+
   write(operations: readonly RocksOperation[], options: { readonly sync: boolean }): Promise<void> {
     return this.#run((rocks) => rocks.write(operations, options));
   }

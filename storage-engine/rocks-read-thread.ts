@@ -4,10 +4,10 @@
  */
 import { EMPTY } from '../core/bytes.ts';
 import { parentPort, workerData } from 'node:worker_threads';
-import type { RocksDatabase } from '@harperfast/rocksdb-js';
+import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
 import { invariant } from '../core/invariant.ts';
 import type { StateEntry } from './contract.ts';
-import { loadBinding } from './rocks-database.ts';
+import { loadBinding, viewOfDatabase } from './rocks-database.ts';
 import {
   pack,
   unpack,
@@ -24,7 +24,7 @@ async function getMany(database: RocksDatabase, keys: readonly Buffer[]): Promis
 }
 
 async function range(
-  database: RocksDatabase,
+  database: RocksDatabase | Transaction,
   [gte, lt]: readonly Buffer[],
   { reverse, limit, values }: NonNullable<ReadRequest['range']>,
 ): Promise<ArrayBuffer> {
@@ -58,10 +58,24 @@ function main({ path, options }: ReadThreadOptions): void {
   const port = parentPort;
   invariant(port !== null, 'rocks.read-thread-has-an-owner');
   const database = loadBinding()(path, options);
-  const answer = async ({ id, keys, range: asked }: ReadRequest): Promise<void> => {
+  const views = new Map<number, Transaction>();
+  const read = ({ keys, range: asked, view }: ReadRequest): ArrayBuffer | Promise<ArrayBuffer> => {
+    if (view !== undefined) {
+      views.get(view.number)?.abort();
+      views.delete(view.number);
+      if (view.isOpen) views.set(view.number, viewOfDatabase(database));
+      return pack([]);
+    }
+    const parts = unpack(keys).filter((key) => key !== undefined);
+    if (asked === undefined) return getMany(database, parts);
+    const source = asked.view === undefined ? database : views.get(asked.view);
+    invariant(source !== undefined, 'rocks.view-is-open');
+    return range(source, parts, asked);
+  };
+  const answer = async (request: ReadRequest): Promise<void> => {
+    const { id } = request;
     try {
-      const parts = unpack(keys).filter((key) => key !== undefined);
-      const found = await (asked ? range(database, parts, asked) : getMany(database, parts));
+      const found = await read(request);
       port.postMessage({ id, found } satisfies ReadReply, [found]);
     } catch (thrown) {
       const message = thrown instanceof Error ? thrown.message : String(thrown);
@@ -73,6 +87,7 @@ function main({ path, options }: ReadThreadOptions): void {
       void answer(request);
       return;
     }
+    for (const view of views.values()) view.abort();
     database.close();
     port.close();
   });

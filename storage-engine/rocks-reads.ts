@@ -15,6 +15,8 @@ export interface RocksRange {
   readonly limit: number;
   /** False: values come empty. */
   readonly values: boolean;
+  /** The number of an open view; undefined = what is stored now. */
+  readonly view?: number | undefined;
 }
 
 export interface ReadThreadOptions {
@@ -27,7 +29,9 @@ export interface ReadRequest {
   /** For `getMany` the keys, for `range` the bounds `gte` and `lt`. */
   readonly keys: ArrayBuffer;
   /** Undefined: `getMany`. */
-  readonly range: Pick<RocksRange, 'reverse' | 'limit' | 'values'> | undefined;
+  readonly range: Omit<RocksRange, 'gte' | 'lt'> | undefined;
+  /** In place of a read: this view begins or ends. */
+  readonly view: { readonly number: number; readonly isOpen: boolean } | undefined;
 }
 
 /** For `getMany` the values, for `range` keys and values in turn. */
@@ -66,8 +70,8 @@ export class RocksReads {
     return unpack(await this.#ask(keys, undefined));
   }
 
-  async range({ gte, lt, reverse, limit, values }: RocksRange): Promise<StateEntry[]> {
-    const found = unpack(await this.#ask([gte, lt], { reverse, limit, values }));
+  async range({ gte, lt, reverse, limit, values, view }: RocksRange): Promise<StateEntry[]> {
+    const found = unpack(await this.#ask([gte, lt], { reverse, limit, values, view }));
     const entries: StateEntry[] = [];
     for (let i = 0; i < found.length; i += 2) {
       const [key, value] = [found[i], found[i + 1]];
@@ -78,18 +82,26 @@ export class RocksReads {
     return entries;
   }
 
+  async setView(number: number, isOpen: boolean): Promise<void> {
+    await this.#ask([], undefined, { number, isOpen });
+  }
+
   close(): Promise<void> {
     this.#worker.postMessage(undefined);
     return this.#exited;
   }
 
-  #ask(keys: readonly Uint8Array[], range: ReadRequest['range']): Promise<ArrayBuffer> {
+  #ask(
+    keys: readonly Uint8Array[],
+    range: ReadRequest['range'],
+    view?: ReadRequest['view'],
+  ): Promise<ArrayBuffer> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== undefined) {
         reject(this.#failure);
         return;
       }
-      const request: ReadRequest = { id: ++this.#lastId, keys: pack(keys), range };
+      const request: ReadRequest = { id: ++this.#lastId, keys: pack(keys), range, view };
       this.#waiting.set(request.id, { resolve, reject });
       this.#worker.postMessage(request, [request.keys]);
     });

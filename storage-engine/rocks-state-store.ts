@@ -26,6 +26,7 @@ import {
   type StateOpening,
   type StateRange,
   type StateStore,
+  type StateView,
 } from './contract.ts';
 import { Opener, Sealer } from './envelope.ts';
 import { KEY_DIRECTORY, keyFileName, type DataKey, type DataKeys } from './key-ring.ts';
@@ -73,6 +74,7 @@ export class RocksStateStore implements StateStore {
   #writesWaiting = 0;
   #lastBatch = 0;
   #flushedBatch = 0;
+  #lastView = 0;
   #flushing: Promise<void> | undefined;
 
   constructor(parts: RocksStateStoreParts) {
@@ -115,9 +117,19 @@ export class RocksStateStore implements StateStore {
     );
   }
 
-  async range(range: StateRange): Promise<StateEntry[]> {
-    const sealed = await this.#entries(range, true);
-    return sealed.map(({ key, value }) => ({ key, value: this.#unseal(key, value) }));
+  range(range: StateRange): Promise<StateEntry[]> {
+    return this.#range(range);
+  }
+
+  async view(): Promise<StateView> {
+    const view = ++this.#lastView;
+    await this.#handle.setView(view, true);
+    return {
+      range: (range) => this.#range(range, view),
+      close: async () => {
+        if (this.health === 'open') await this.#handle.setView(view, false);
+      },
+    };
   }
 
   newBatch(): StateBatch {
@@ -207,12 +219,17 @@ export class RocksStateStore implements StateStore {
     }
   }
 
-  async #entries(range: StateRange, values: boolean): Promise<StateEntry[]> {
+  async #range(range: StateRange, view?: number): Promise<StateEntry[]> {
+    const sealed = await this.#entries(range, true, view);
+    return sealed.map(({ key, value }) => ({ key, value: this.#unseal(key, value) }));
+  }
+
+  async #entries(range: StateRange, values: boolean, view?: number): Promise<StateEntry[]> {
     const { gte, lt, reverse = false, limit = STATE_RANGE_LIMIT_MAX } = range;
     invariant(limit >= 1 && limit <= STATE_RANGE_LIMIT_MAX, 'state.range-limit', { limit });
     invariant(gte.length > 0 && lt.length > 0, 'state.range-bounds');
     if (compareBytes(gte, lt) >= 0) return [];
-    return await this.#handle.range({ gte, lt, reverse, limit, values });
+    return await this.#handle.range({ gte, lt, reverse, limit, values, view });
   }
 
   #unseal(key: Uint8Array, sealed: Uint8Array): Uint8Array {

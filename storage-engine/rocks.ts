@@ -21,6 +21,8 @@ export interface Rocks {
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   /** One snapshot. */
   range(range: RocksRange): Promise<StateEntry[]>;
+  /** Ranges that name the number see what is stored when it is opened, until it is closed. */
+  setView(number: number, isOpen: boolean): Promise<void>;
   /** All or nothing. With `sync` it is durable when the promise resolves. */
   write(operations: readonly RocksOperation[], options: { readonly sync: boolean }): Promise<void>;
   /** Writes what is in memory into files, so that the log begins anew. */
@@ -77,6 +79,10 @@ class BoundRocks implements Rocks {
 
   range(range: RocksRange): Promise<StateEntry[]> {
     return this.#reads.range(range);
+  }
+
+  setView(number: number, isOpen: boolean): Promise<void> {
+    return this.#reads.setView(number, isOpen);
   }
 
   async write(operations: readonly RocksOperation[], { sync }: { sync: boolean }): Promise<void> {

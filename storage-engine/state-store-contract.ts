@@ -45,6 +45,24 @@ const hasProblem = (problem: string) => (error: unknown) =>
 type CaseBody = (bench: StateStoreBench) => Promise<void>;
 
 const CASES: Readonly<Record<string, CaseBody>> = {
+  'a view shows its moment, whatever is written and rewritten later': async (bench) => {
+    const store = bench.make();
+    await store.open();
+    const large = 'x'.repeat(5000);
+    await write(store, { k1: 'one', k2: large });
+    const [view, leftOpen] = [await store.view(), await store.view()];
+    await write(store, { k1: 'other', k2: undefined, k3: 'new' });
+    await store.compact();
+    const all = { gte: bytes('k'), lt: bytes('l') };
+    const valuesOf = async (of: Pick<StateStore, 'range'>): Promise<unknown> =>
+      (await of.range(all)).map(({ value }) => text(value));
+    assert.deepEqual(await valuesOf(view), ['one', large]);
+    await view.close();
+    assert.deepEqual(await valuesOf(store), ['other', 'new']);
+    await store.close();
+    await assert.rejects(leftOpen.range(all), hasProblem('closed'));
+    await leftOpen.close();
+  },
   'a batch is visible whole once written, and is there after reopening': async (bench) => {
     const store = bench.make();
     assert.deepEqual(await store.open(), { isNew: true, lastBatch: 0 });

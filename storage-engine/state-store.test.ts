@@ -90,6 +90,7 @@ function methodsOf(rocks: Rocks): Rocks {
   return {
     getMany: (keys) => rocks.getMany(keys),
     range: (range) => rocks.range(range),
+    setView: (number, isOpen) => rocks.setView(number, isOpen),
     write: (operations, options) => rocks.write(operations, options),
     flush: () => rocks.flush(),
     compactRange: (gte, lt) => rocks.compactRange(gte, lt),

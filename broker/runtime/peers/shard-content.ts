@@ -17,12 +17,15 @@ import {
 /** Entries read at once: a block may hold some megabytes. */
 const ENTRIES_AT_ONCE = 64;
 
+/** The state store, or a view of it. */
+type ReadState = Pick<StateStore, 'range'>;
+
 export interface ShardPlace {
   readonly shard: number;
   readonly shards: number;
 }
 
-export async function* rangesOf(state: StateStore, place: ShardPlace): AsyncGenerator<KeyRange> {
+export async function* rangesOf(state: ReadState, place: ShardPlace): AsyncGenerator<KeyRange> {
   yield journalRange(place.shard);
   yield dueRange(place.shard);
   for (const prefix of [PREFIX.account, PREFIX.change, PREFIX.erased, PREFIX.header])
@@ -34,7 +37,7 @@ export async function* rangesOf(state: StateStore, place: ShardPlace): AsyncGene
 
 /** Ranges of the shard's slots, from `first` on, that hold anything. Most slots of a small server are empty. */
 export async function* slotsOf(
-  state: StateStore,
+  state: ReadState,
   { shard, shards }: ShardPlace,
   rangeOf: (slot: number) => KeyRange,
   first: number = shard,
@@ -57,7 +60,7 @@ export async function* slotsOf(
 
 /** Conversations of the shard that have stored rows in this bucket or an older one. Some come again. */
 export async function* conversationsUpTo(
-  state: StateStore,
+  state: ReadState,
   place: ShardPlace,
   bucketMax: number,
 ): AsyncGenerator<Uint8Array> {
@@ -77,7 +80,7 @@ export async function* conversationsUpTo(
 
 /** In parts that fit into memory. */
 export async function* entriesOf(
-  state: StateStore,
+  state: ReadState,
   place: ShardPlace,
 ): AsyncGenerator<readonly StateEntry[]> {
   for await (const { gte, lt } of rangesOf(state, place)) {
@@ -92,7 +95,7 @@ export async function* entriesOf(
 }
 
 /** The buckets in which any shard has something. */
-async function* bucketsOf(state: StateStore, prefix: number): AsyncGenerator<number> {
+async function* bucketsOf(state: ReadState, prefix: number): AsyncGenerator<number> {
   const { gte, lt } = prefixRange(Uint8Array.of(prefix));
   for (let from = gte; ; ) {
     const [first] = await state.range({ gte: from, lt, limit: 1 });
