@@ -1,17 +1,83 @@
 /** The engine that PARLEY_LOG_URL names. A driver and its library are loaded by those who use it. */
+import { ParleyError } from '../core/errors.ts';
+import { isKafkaUrl, kafkaTargetIn, securityOf } from '../services/kafka/kafka-url.ts';
 import type { LogEngine } from '../storage-engine/log-engines/contract.ts';
 import { misconfigured } from '../storage-engine/log-engines/engine-errors.ts';
+import type { LogDriver } from '../storage-engine/log-engines/log-driver.ts';
+import { RemoteLogEngine } from '../storage-engine/log-engines/remote-log-engine.ts';
+import { errnoOf } from '../storage-engine/storage-error.ts';
+
+/** Several hosts are no URL for the platform. */
+const POSTGRES =
+  /^(postgres(?:ql)?:\/\/(?:[^\s/?#]*@)?)([^\s/?#@]*)(\/[^\s?#@]*)?(?:\?([^\s#]*))?$/;
+const HOST = /^(\[[\da-f:.]+\]|[\w.%-]+)(:\d{1,5})?$/i;
+const SCHEMA = /^[a-z_][a-z0-9_]{0,62}$/;
+const DEFAULT_SCHEMA = 'parley_log';
 
 export function isLogUrl(url: string): boolean {
-  return /^(postgres(ql)?|kafkas?):\/\//.test(url);
+  return isKafkaUrl(url) || postgresIn(url) !== undefined;
 }
 
 /** The URL without user, password and options: for logs and for people. */
 export function shownLogUrl(url: string): string {
-  return url.replace(/\/\/.*@/s, '//').replace(/\?.*/s, '');
+  if (!isLogUrl(url)) return 'an address that cannot be read';
+  return url.replace(/\?.*/s, '').replace(/\/\/.*@/s, '//');
 }
 
 /** Connects to nothing yet: `open` does. Refuses BAD_FIELD, without a word of what the URL holds. */
 export async function openLogEngine(url: string): Promise<LogEngine> {
-  throw misconfigured(`there is no driver for ${shownLogUrl(url)}`);
+  return new RemoteLogEngine(await (isKafkaUrl(url) ? kafkaDriver(url) : postgresDriver(url)));
+}
+
+async function kafkaDriver(url: string): Promise<LogDriver> {
+  const target = kafkaTargetIn(url);
+  const { KafkaDriver } = await import('../storage-engine/log-engines/kafka-driver.ts');
+  try {
+    return new KafkaDriver({ ...target, security: securityOf(target) });
+  } catch (cause) {
+    throw misconfigured(
+      `${target.caFile}, which ca in PARLEY_LOG_URL names, cannot be read (${errnoOf(cause)})`,
+    );
+  }
+}
+
+async function postgresDriver(url: string): Promise<LogDriver> {
+  const target = postgresIn(url);
+  if (target === undefined)
+    throw misconfigured(
+      'PARLEY_LOG_URL is neither postgres://user:password@host,other/database?schema=name nor kafka://user:password@host,other/prefix; in a password write / ? # @ % as %2F %3F %23 %40 %25',
+    );
+  const { clientConfig } = await import('../services/identity/adapters/database-target.ts');
+  const { PostgresDriver } = await import('../storage-engine/log-engines/postgres-driver.ts');
+  try {
+    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'PARLEY_LOG_URL'));
+    return new PostgresDriver({ hosts, schema: target.schema });
+  } catch (cause) {
+    throw cause instanceof ParleyError ? misconfigured(cause.message) : cause;
+  }
+}
+
+/** A URL for each host. Without any, `?host=` names the directory of a socket. */
+function postgresIn(url: string): { urls: string[]; schema: string } | undefined {
+  const [whole, head = '', named = '', path = '/', query = ''] = POSTGRES.exec(url) ?? [];
+  const options = new URLSearchParams(query);
+  const schema = options.get('schema') ?? DEFAULT_SCHEMA;
+  options.delete('schema');
+  const hosts = named === '' && options.has('host') ? ['localhost'] : named.split(',');
+  // A ? in a password would make a port and an option of it, and the port would be shown.
+  if ([...options.keys()].some((key) => key.includes('@'))) return undefined;
+  const urls = hosts.map((host) => `${head}${host}${path}?${options.toString()}`);
+  const isSound = hosts.every((host) => HOST.test(host)) && urls.every((one) => URL.canParse(one));
+  return whole !== undefined && isSound && SCHEMA.test(schema) && isDecodable(head + named + path)
+    ? { urls, schema }
+    : undefined;
+}
+
+function isDecodable(text: string): boolean {
+  try {
+    decodeURIComponent(text);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -93,6 +93,8 @@ const PROOFS = [
 
 const BROWSER_S3 = 'tests/browser/s3.sys.test.ts';
 
+const LOGS_IN_KAFKA = 'tests/log-engines/kafka.sys.test.ts';
+
 const UWS = 'gateways/websocket/uws-socket.test.ts';
 
 /** More would take the processor from tests that promise times. */
@@ -284,13 +286,22 @@ const SUITES = [
   },
   {
     name: 'kafka',
-    files: ['tests/kafka/*.sys.test.ts'],
+    files: ['tests/kafka/*.sys.test.ts', LOGS_IN_KAFKA],
     timeoutMs: 600_000,
     isFurther: true,
     lacks: () =>
       runs('java', '--version') && runs('mvn', '--version') && runs('openssl', 'version')
         ? ''
-        : 'events in Kafka: Java, Maven and OpenSSL are not all here (Debian: apt-get install maven openssl)',
+        : 'events and logs in Kafka: Java, Maven and OpenSSL are not all here (Debian: apt-get install maven openssl)',
+  },
+  {
+    name: 'log-engines',
+    files: ['tests/log-engines/*.sys.test.ts'],
+    not: [LOGS_IN_KAFKA],
+    timeoutMs: 400_000,
+    isFurther: true,
+    lacks: () =>
+      process.platform === 'linux' ? '' : 'logs in PostgreSQL: they are tried on Linux',
   },
   {
     name: 'go',

@@ -1,4 +1,5 @@
 /** What PARLEY_KAFKA_URL says: `kafkas://user:password@host:9093,other:9093/prefix?sasl=plain&ca=/file`. */
+import { readFileSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
 
 export interface KafkaTarget {
@@ -51,5 +52,16 @@ export function kafkaTargetIn(url: string): KafkaTarget {
         ? undefined
         : { mechanism, username: decodeURIComponent(user), password: decodeURIComponent(password) },
     prefix: prefix === '' ? DEFAULT_PREFIX : prefix,
+  };
+}
+
+/** TLS and SASL as the client library takes them. Throws if the file of the authority cannot be read. */
+export function securityOf({ isTls, caFile, sasl }: KafkaTarget): {
+  tls?: { ca?: Buffer };
+  sasl?: NonNullable<KafkaTarget['sasl']>;
+} {
+  return {
+    ...(isTls ? { tls: caFile === '' ? {} : { ca: readFileSync(caFile) } } : {}),
+    ...(sasl === undefined ? {} : { sasl }),
   };
 }

@@ -1,5 +1,4 @@
 /** Kafka itself, by @platformatic/kafka. */
-import { readFileSync } from 'node:fs';
 import {
   compatibilityPartitioner,
   ProduceAcks,
@@ -9,18 +8,17 @@ import {
 import { ParleyError } from '../../core/errors.ts';
 import type { KafkaMessage } from './kafka-messages.ts';
 import type { KafkaProducer } from './kafka-sink.ts';
-import type { KafkaTarget } from './kafka-url.ts';
+import { securityOf, type KafkaTarget } from './kafka-url.ts';
 
 const ANSWER_MS_MAX = 15_000;
 
 export class TcpProducer implements KafkaProducer {
   readonly #producer: Producer<string, string, string, string>;
 
-  constructor({ brokers, isTls, caFile, sasl }: KafkaTarget) {
+  constructor(target: KafkaTarget) {
     this.#producer = new Producer({
-      ...{ clientId: 'parley', bootstrapBrokers: [...brokers], timeout: ANSWER_MS_MAX },
-      ...(isTls ? { tls: caFile === '' ? {} : { ca: readFileSync(caFile) } } : {}),
-      ...(sasl === undefined ? {} : { sasl }),
+      ...{ clientId: 'parley', bootstrapBrokers: [...target.brokers], timeout: ANSWER_MS_MAX },
+      ...securityOf(target),
       // A try that only seemed to fail is not written a second time.
       ...{ idempotent: true, acks: ProduceAcks.ALL },
       // Where Kafka's own clients would put a key.

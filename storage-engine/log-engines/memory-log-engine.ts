@@ -31,9 +31,9 @@ interface ShardLog {
 }
 
 export class MemoryLogs {
-  /** Both may be changed at any time. What a weak engine still owes comes all the same. */
+  /** May be changed at any time. What a weak engine still owes comes all the same. */
   isWeak: boolean;
-  isAway = false;
+  #isAway = false;
   /** How often each liberty was taken, so that a test can tell that it met them. */
   readonly liberties = { rejected: 0, doubled: 0, late: 0 };
   readonly timers: Timers;
@@ -46,6 +46,15 @@ export class MemoryLogs {
     this.timers = options.timers;
     this.random = options.random;
     this.isWeak = options.isWeak ?? false;
+  }
+
+  get isAway(): boolean {
+    return this.#isAway;
+  }
+
+  set isAway(isAway: boolean) {
+    this.#isAway = isAway;
+    for (const wake of this.watchers) wake();
   }
 
   /** Answers and feeds come on `timers`, the node's own: they end with the node, and what it sent does not. */

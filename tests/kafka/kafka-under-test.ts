@@ -52,7 +52,8 @@ export class KafkaUnderTest {
     writeFileSync(this.#file, this.#properties());
     const id = randomBytes(16).toString('base64url');
     const password = 'SCRAM-SHA-512=[name=parley,password=s@cret]';
-    const format = ['format', '-t', id, '-c', this.#file, '--add-scram', password];
+    // In one word: an id may begin with a dash.
+    const format = ['format', `--cluster-id=${id}`, '-c', this.#file, '--add-scram', password];
     await promisify(execFile)('java', [
       '-cp',
       this.#classpath,

@@ -30,11 +30,14 @@ const TLS_PARAMETERS = [
 ] as const;
 const HERE = /^$|^\/|^localhost$|^127\.|^::1$/;
 
-/** What the client library is given to connect. */
-export function clientConfig(target: DatabaseTarget): pg.ClientConfig {
+/** What the client library is given to connect. `setting` is named when a file of the URL cannot be read. */
+export function clientConfig(
+  target: DatabaseTarget,
+  setting = 'PARLEY_POSTGRES_URL',
+): pg.ClientConfig {
   if (!('url' in target)) return { ...target, ...OWN };
   const { address, parameters } = partsOf(target.url);
-  const ssl = tlsOf(parameters);
+  const ssl = tlsOf(parameters, setting);
   if (ssl === undefined) return { connectionString: target.url };
   const isDirect = parameters.get('sslnegotiation') === 'direct';
   for (const name of TLS_PARAMETERS) parameters.delete(name);
@@ -68,9 +71,12 @@ function partsOf(url: string): { readonly address: string; readonly parameters: 
 }
 
 /** Undefined: the URL does not mention TLS. */
-function tlsOf(parameters: URLSearchParams): boolean | ConnectionOptions | undefined {
+function tlsOf(
+  parameters: URLSearchParams,
+  setting: string,
+): boolean | ConnectionOptions | undefined {
   const ssl = parameters.get('ssl');
-  const files = filesOf(parameters);
+  const files = filesOf(parameters, setting);
   switch (parameters.get('sslmode')) {
     case 'disable':
       return false;
@@ -98,7 +104,7 @@ function anyHost(files: ConnectionOptions): ConnectionOptions {
   return { ...files, checkServerIdentity: () => undefined };
 }
 
-function filesOf(parameters: URLSearchParams): ConnectionOptions {
+function filesOf(parameters: URLSearchParams, setting: string): ConnectionOptions {
   const read = (name: string): string | undefined => {
     const path = parameters.get(name) ?? '';
     // libpq's word for the authorities that the system trusts, which is what is trusted without a file.
@@ -109,7 +115,7 @@ function filesOf(parameters: URLSearchParams): ConnectionOptions {
       const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `${path}, which ${name} in PARLEY_POSTGRES_URL names, cannot be read (${code})`,
+        `${path}, which ${name} in ${setting} names, cannot be read (${code})`,
         {},
         { cause },
       );

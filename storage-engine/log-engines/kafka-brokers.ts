@@ -1,0 +1,196 @@
+/**
+ * Connections to the brokers of a Kafka, and who leads which partition. The library's producer tells no position of a
+ * record and its consumer wants a group, so its single requests are used, in versions that Kafka has had since 2.4.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  Connection,
+  metadataV7,
+  parseBroker,
+  ProtocolError,
+  ResponseError,
+  type ConnectionOptions,
+} from '@platformatic/kafka';
+import { ParleyError } from '../../core/errors.ts';
+import { closed, misconfigured, unavailable } from './engine-errors.ts';
+import type { Lane } from './log-driver.ts';
+
+export interface KafkaAccess {
+  readonly brokers: readonly string[];
+  readonly security: Pick<ConnectionOptions, 'tls' | 'sasl'>;
+}
+
+export interface Partitions {
+  readonly topic: string;
+  readonly partitions: readonly number[];
+}
+
+export type Partition = metadataV7.MetadataResponsePartition;
+
+/** How long a broker may wait for its replicas. */
+export const BROKER_WAIT_MS = 8_000;
+const REQUEST_DEADLINE_MS = BROKER_WAIT_MS + 2_000;
+const CONNECT_DEADLINE_MS = 5_000;
+/** No further attempt begins after this. Leaders that move in good order are found well within it. */
+const ATTEMPTS_MS_MAX = 3_000;
+const ATTEMPT_PAUSE_MS = 100;
+/** What no further attempt mends: who may connect and do what, and what a topic may be like. */
+const LASTING =
+  /AUTHENTICATION|AUTHORIZATION|SASL_MECHANISM|CERT|^UNABLE_TO_|POLICY_VIOLATION|INVALID_(CONFIG|TOPIC)|TOO_LARGE/;
+
+export class KafkaBrokers {
+  readonly #access: KafkaAccess;
+  readonly #connections = new Map<string, { connection: Connection; ready: Promise<void> }>();
+  readonly #topics = new Map<string, readonly Partition[]>();
+  #addresses = new Map<number, string>();
+  #controller = -1;
+  #turn = 0;
+  #isClosed = false;
+
+  constructor(access: KafkaAccess) {
+    this.#access = access;
+  }
+
+  /** Runs `attempt` until it succeeds or the time is up; after a failure it is asked anew who leads. */
+  async persist<T>(attempt: () => Promise<T>, attemptsMsMax = ATTEMPTS_MS_MAX): Promise<T> {
+    const endMs = performance.now() + attemptsMsMax;
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (cause) {
+        if (this.#isClosed) throw closed();
+        this.#topics.clear();
+        const refusal = refusalOf(cause);
+        if (refusal.reason !== 'BACKEND_UNAVAILABLE' || performance.now() >= endMs) throw refusal;
+      }
+      await sleep(ATTEMPT_PAUSE_MS);
+    }
+  }
+
+  /** Asks the leaders, each for its own, all at once. Rejects only when every one of them has answered or failed. */
+  async askLeaders(
+    lane: Lane,
+    { topic, partitions }: Partitions,
+    ask: (connection: Connection, led: readonly Partition[]) => Promise<void>,
+  ): Promise<void> {
+    const known = this.#topics.get(topic) ?? (await this.describe(lane, topic));
+    const wanted = known.filter(({ partitionIndex }) => partitions.includes(partitionIndex));
+    if (wanted.length < partitions.length) throw new Error(`${topic} lacks a partition`);
+    const asked = [...new Set(wanted.map(({ leaderId }) => leaderId))].map(async (id) => {
+      const address = this.#addresses.get(id);
+      if (address === undefined) throw new Error(`a partition of ${topic} has no leader`);
+      const led = wanted.filter(({ leaderId }) => leaderId === id);
+      await ask(await this.#connect(lane, address), led);
+    });
+    for (const outcome of await Promise.allSettled(asked))
+      if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  /** Never from memory. */
+  async describe(lane: Lane, topic: string): Promise<readonly Partition[]> {
+    const partitions = (await this.#metadata(lane, [topic])).topics[0]?.partitions ?? [];
+    this.#topics.set(topic, partitions);
+    return partitions;
+  }
+
+  /** The broker that makes topics, and how many there are. */
+  async controller(): Promise<{ connection: Connection; brokers: number }> {
+    const { brokers } = await this.#metadata('upkeep', []);
+    const address = this.#addresses.get(this.#controller);
+    if (address === undefined) throw new Error('it has no controller');
+    return { connection: await this.#connect('upkeep', address), brokers: brokers.length };
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const { connection } of this.#connections.values()) end(connection);
+    this.#connections.clear();
+  }
+
+  /** The broker that answered last is asked first, and after a failure the next. */
+  async #metadata(lane: Lane, topics: string[]): Promise<metadataV7.MetadataResponse> {
+    const all = [...new Set([...this.#access.brokers, ...this.#addresses.values()])];
+    const turn = this.#turn;
+    try {
+      const connection = await this.#connect(lane, all[turn % all.length] as string);
+      const answer = await answerOf(metadataV7.api.async(connection, topics, false));
+      const addressOf = (host: string, port: number): string =>
+        host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+      this.#addresses = new Map(
+        answer.brokers.map(({ nodeId, host, port }) => [nodeId, addressOf(host, port)]),
+      );
+      this.#controller = answer.controllerId;
+      for (const { errorCode } of answer.topics) checkCode(errorCode);
+      return answer;
+    } catch (cause) {
+      this.#turn = turn + 1;
+      throw cause;
+    }
+  }
+
+  async #connect(lane: Lane, address: string): Promise<Connection> {
+    if (this.#isClosed) throw closed();
+    const key = `${lane} ${address}`;
+    let kept = this.#connections.get(key);
+    if (kept === undefined || /^(closing|closed|error)$/.test(kept.connection.status)) {
+      if (kept !== undefined) end(kept.connection);
+      const connection = new Connection('parley-log', {
+        ...this.#access.security,
+        connectTimeout: CONNECT_DEADLINE_MS,
+        requestTimeout: REQUEST_DEADLINE_MS,
+      });
+      // The requests under way are told as well.
+      connection.on('error', () => undefined);
+      const { host, port } = parseBroker(address);
+      kept = { connection, ready: Promise.resolve(connection.connect(host, port)) };
+      this.#connections.set(key, kept);
+    }
+    try {
+      await kept.ready;
+    } catch (cause) {
+      end(kept.connection);
+      if (this.#connections.get(key) === kept) this.#connections.delete(key);
+      throw cause;
+    }
+    return kept.connection;
+  }
+}
+
+/** The library throws when one partition of an answer has an error; the others count all the same. */
+export async function answerOf<T>(request: Promise<T>): Promise<T> {
+  try {
+    return await request;
+  } catch (cause) {
+    if (cause instanceof ResponseError) return cause['response'] as T;
+    throw cause;
+  }
+}
+
+export function checkCode(errorCode: number, words: string | null | undefined = null): void {
+  if (errorCode !== 0) throw new ProtocolError(errorCode, words ?? null);
+}
+
+/** Without a goodbye, for which a broker that hangs would keep the caller waiting. */
+function end(connection: Connection): void {
+  (connection.socket as Connection['socket'] | undefined)?.destroy(new Error('it was closed'));
+}
+
+/** The library's errors hold errors, of which the innermost says most. It is not kept: it may hold an answer. */
+function refusalOf(thrown: unknown): ParleyError {
+  if (thrown instanceof ParleyError) return thrown;
+  let [words, isLasting] = ['it failed', false];
+  for (
+    let at = thrown;
+    at instanceof Error;
+    at = at instanceof AggregateError ? at.errors[0] : at.cause
+  ) {
+    const { apiId, code, serverErrorMessage } = at as unknown as Record<string, unknown>;
+    isLasting ||= LASTING.test(String(apiId ?? code));
+    words =
+      typeof serverErrorMessage === 'string' && serverErrorMessage !== ''
+        ? serverErrorMessage
+        : at.message;
+  }
+  const message = `the Kafka of PARLEY_LOG_URL cannot be used (${words})`;
+  return isLasting ? misconfigured(message) : unavailable(message);
+}

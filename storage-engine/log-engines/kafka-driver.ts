@@ -1,0 +1,256 @@
+/**
+ * The shards' logs in a Kafka: the topic `<prefix>.log` has a partition for each shard, and a record's position is
+ * its offset + 1. The first record of `<prefix>.log-owner` says whose logs they are. Writes wait for all replicas that
+ * are in sync, and brokers show readers only what those have.
+ */
+import {
+  deleteRecordsV1,
+  fetchV11,
+  listOffsetsV4,
+  ProduceAcks,
+  produceV7,
+} from '@platformatic/kafka';
+import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
+import { checkSameLogs, misconfigured, type Logs } from './engine-errors.ts';
+import {
+  answerOf,
+  BROKER_WAIT_MS,
+  checkCode,
+  KafkaBrokers,
+  type KafkaAccess,
+} from './kafka-brokers.ts';
+import { BATCH_BYTES_MAX, kafkaDurability, makeTopic, settingsOf } from './kafka-topics.ts';
+import type { Lane, LogDriver, ReadFrom, ReadRecords } from './log-driver.ts';
+
+const LOGS_FORMAT = 1;
+/** New topics take a while to have leaders. */
+const OPEN_MS_MAX = 15_000;
+/** No less than what Kafka's format adds to a batch, and to each record in it. */
+const OVERHEAD_BYTES = { batch: 128, record: 32 } as const;
+const READ_BYTES = { all: 16 * 1024 * 1024, partition: 2 * 1024 * 1024 } as const;
+const OFFSET_OUT_OF_RANGE = 1;
+/** The protocol's words for the two ends of a partition. */
+const ENDS = { first: -2n, next: -1n } as const;
+
+export class KafkaDriver implements LogDriver {
+  readonly #brokers: KafkaBrokers;
+  readonly #topic: string;
+  #shards: readonly number[] = [];
+  #reads = 0;
+
+  constructor(target: KafkaAccess & { readonly prefix: string }) {
+    this.#brokers = new KafkaBrokers(target);
+    this.#topic = `${target.prefix}.log`;
+  }
+
+  async open(wanted: Logs): Promise<Durability> {
+    const [brokers, topic] = [this.#brokers, this.#topic];
+    const where = `the topic ${topic}`;
+    return brokers.persist(async () => {
+      checkSameLogs(where, { found: await this.#owner(wanted), wanted });
+      await makeTopic(brokers, topic, wanted.shards);
+      const partitions = await brokers.describe('upkeep', topic);
+      if (partitions.length < wanted.shards)
+        throw misconfigured(
+          `${where} has ${partitions.length} partitions, and needs one for each of ${wanted.shards} shards`,
+        );
+      this.#shards = Array.from({ length: wanted.shards }, (_, shard) => shard);
+      await this.#ends('upkeep', this.#shards, ENDS.next);
+      const replicas = Math.min(...partitions.map(({ replicaNodes }) => replicaNodes.length));
+      return kafkaDurability({ topic, replicas, settings: await settingsOf(brokers, topic) });
+    }, OPEN_MS_MAX);
+  }
+
+  async write(records: readonly ShardRecord[]): Promise<readonly number[]> {
+    const positions = new Array<number>(records.length);
+    const waiting = new Map<number, (ShardRecord & { at: number })[]>();
+    for (const [at, record] of records.entries()) {
+      const ofShard = waiting.get(record.shard) ?? [];
+      ofShard.push({ ...record, at });
+      waiting.set(record.shard, ofShard);
+    }
+    while (waiting.size > 0)
+      await this.#brokers.persist(() => {
+        const batches = new Map([...waiting].map(([shard, all]) => [shard, firstBatchOf(all)]));
+        return this.#produce(this.#topic, batches, (shard, firstPosition) => {
+          const left = waiting.get(shard) ?? [];
+          for (const [nth, { at }] of left.splice(0, batches.get(shard)?.length).entries())
+            positions[at] = firstPosition + nth;
+          if (left.length === 0) waiting.delete(shard);
+        });
+      });
+    return positions;
+  }
+
+  read(from: readonly ReadFrom[]): Promise<ReadRecords> {
+    // A full answer serves the partitions that are named first: each has its turn.
+    const first = this.#reads++ % from.length;
+    const turned = [...from.slice(first), ...from.slice(0, first)];
+    return this.#brokers.persist(async () => {
+      const { records, outside } = await this.#fetch('read', this.#topic, turned);
+      if (outside.length === 0) return { records, trimmed: [] };
+      const firsts = await this.#ends('read', outside, ENDS.first);
+      const behind = from.filter(({ shard, after }) => after < (firsts.get(shard) ?? 0));
+      return { records, trimmed: behind.map(({ shard }) => shard) };
+    });
+  }
+
+  bounds(): Promise<readonly LogBounds[]> {
+    return this.#brokers.persist(async () => {
+      // A leader that was deposed and does not know it yet would name an old end.
+      await this.#brokers.describe('bounds', this.#topic);
+      const firsts = await this.#ends('bounds', this.#shards, ENDS.first);
+      const nexts = await this.#ends('bounds', this.#shards, ENDS.next);
+      return this.#shards.map((shard) => ({
+        first: (firsts.get(shard) as number) + 1,
+        last: nexts.get(shard) as number,
+      }));
+    });
+  }
+
+  trim(shard: number, through: number): Promise<void> {
+    const topic = this.#topic;
+    return this.#brokers.persist(async () => {
+      const last = (await this.#ends('upkeep', [shard], ENDS.next)).get(shard) as number;
+      const partitions = [{ partitionIndex: shard, offset: BigInt(Math.min(through, last)) }];
+      await this.#brokers.askLeaders('upkeep', { topic, partitions: [shard] }, async (leader) => {
+        await deleteRecordsV1.api.async(leader, [{ name: topic, partitions }], BROKER_WAIT_MS);
+      });
+    });
+  }
+
+  close(): Promise<void> {
+    this.#brokers.close();
+    return Promise.resolve();
+  }
+
+  /** Of clusters that come at once, the one whose record is first. */
+  async #owner({ cluster, shards }: Logs): Promise<Logs> {
+    const topic = `${this.#topic}-owner`;
+    await makeTopic(this.#brokers, topic, 1);
+    const read = (): Promise<Fetched> => this.#fetch('upkeep', topic, [{ shard: 0, after: 0 }]);
+    let found = await read();
+    if (found.records.length === 0 && found.outside.length === 0) {
+      const bytes = Buffer.from(`parley-logs ${LOGS_FORMAT} ${shards} ${cluster}`);
+      await this.#produce(topic, new Map([[0, [{ shard: 0, bytes }]]]), () => undefined);
+      found = await read();
+    }
+    if (found.outside.length > 0)
+      throw misconfigured(
+        `the topic ${topic} has lost its first record: delete that topic, and the next start makes it with retention.ms=-1`,
+      );
+    const said = new TextDecoder().decode(found.records[0]?.bytes);
+    const [, format, count, owner = ''] = /^parley-logs (\d+) (\d+) (.*)$/s.exec(said) ?? [];
+    if (Number(format) !== LOGS_FORMAT)
+      throw misconfigured(`the topic ${topic} names no logs that this version of Parley can read`);
+    return { cluster: owner, shards: Number(count) };
+  }
+
+  /** `stored` is told of each batch that is durable, also when others fail. */
+  #produce(
+    topic: string,
+    batches: ReadonlyMap<number, readonly ShardRecord[]>,
+    stored: (shard: number, firstPosition: number) => void,
+  ): Promise<void> {
+    const partitions = [...batches.keys()];
+    return this.#brokers.askLeaders('write', { topic, partitions }, async (leader, led) => {
+      const messages = led
+        .flatMap(({ partitionIndex }) => batches.get(partitionIndex) ?? [])
+        .map(({ shard, bytes }) => ({
+          ...{ topic, partition: shard },
+          value: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
+        }));
+      const answer = await answerOf(
+        produceV7.api.async(leader, ProduceAcks.ALL, BROKER_WAIT_MS, messages, {}),
+      );
+      const each =
+        typeof answer === 'boolean'
+          ? []
+          : answer.responses.flatMap((one) => one.partitionResponses);
+      for (const { index, errorCode, baseOffset } of each)
+        if (errorCode === 0) stored(index, Number(baseOffset) + 1);
+      for (const { errorCode } of each) checkCode(errorCode);
+      if (each.length !== led.length) throw new Error('its answer leaves out a partition');
+    });
+  }
+
+  async #fetch(lane: Lane, topic: string, from: readonly ReadFrom[]): Promise<Fetched> {
+    const afters = new Map(from.map(({ shard, after }) => [shard, after]));
+    const found: Fetched = { records: [], outside: [] };
+    await this.#brokers.askLeaders(
+      lane,
+      { topic, partitions: [...afters.keys()] },
+      async (leader, led) => {
+        const partitions = led.map(({ partitionIndex, leaderEpoch }) => ({
+          ...{ partition: partitionIndex, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch: -1 },
+          fetchOffset: BigInt(afters.get(partitionIndex) as number),
+          partitionMaxBytes: READ_BYTES.partition,
+        }));
+        // Without waiting, without transactions and without a session.
+        const answer = await answerOf(
+          fetchV11.api.async(
+            leader,
+            0,
+            0,
+            READ_BYTES.all,
+            0,
+            0,
+            -1,
+            [{ topicId: topic, partitions }],
+            [],
+            '',
+          ),
+        );
+        checkCode(answer.errorCode);
+        for (const partition of answer.responses.flatMap((one) => one.partitions))
+          gather(found, partition, afters.get(partition.partitionIndex) as number);
+      },
+    );
+    return found;
+  }
+
+  /** Offsets, by shard. */
+  async #ends(
+    lane: Lane,
+    shards: readonly number[],
+    timestamp: bigint,
+  ): Promise<Map<number, number>> {
+    const [topic, ends] = [this.#topic, new Map<number, number>()];
+    await this.#brokers.askLeaders(lane, { topic, partitions: shards }, async (leader, led) => {
+      const partitions = led.map(({ partitionIndex, leaderEpoch }) => ({
+        ...{ partitionIndex, currentLeaderEpoch: leaderEpoch, timestamp },
+      }));
+      const answer = await listOffsetsV4.api.async(leader, -1, 0, [{ name: topic, partitions }]);
+      for (const { partitionIndex, offset } of answer.topics.flatMap((one) => one.partitions))
+        ends.set(partitionIndex, Number(offset));
+    });
+    return ends;
+  }
+}
+
+interface Fetched {
+  readonly records: StoredRecord[];
+  /** Partitions that were asked before their beginning or past their end. */
+  readonly outside: number[];
+}
+
+/** Brokers send whole batches, which may begin before what was asked for. */
+function gather(found: Fetched, partition: fetchV11.FetchResponsePartition, after: number): void {
+  const shard = partition.partitionIndex;
+  if (partition.errorCode === OFFSET_OUT_OF_RANGE) return void found.outside.push(shard);
+  checkCode(partition.errorCode);
+  for (const { firstOffset, records } of partition.records ?? [])
+    for (const { offsetDelta, value } of records) {
+      const position = Number(firstOffset) + offsetDelta + 1;
+      if (position > after)
+        found.records.push({ shard, position, bytes: value ?? Buffer.alloc(0) });
+    }
+}
+
+function firstBatchOf(records: readonly ShardRecord[]): readonly ShardRecord[] {
+  let bytes: number = OVERHEAD_BYTES.batch;
+  const beyond = records.findIndex(
+    (record) => (bytes += record.bytes.length + OVERHEAD_BYTES.record) > BATCH_BYTES_MAX,
+  );
+  return records.slice(0, beyond < 0 ? records.length : beyond);
+}

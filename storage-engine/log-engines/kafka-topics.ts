@@ -1,0 +1,102 @@
+/** How the topics of the logs are made, and what their settings promise. */
+import { createTopicsV4, describeConfigsV2 } from '@platformatic/kafka';
+import { RECORD_BYTES_MAX, type Durability } from './contract.ts';
+import { misconfigured } from './engine-errors.ts';
+import { answerOf, BROKER_WAIT_MS, checkCode, type KafkaBrokers } from './kafka-brokers.ts';
+
+/** All that one request brings to one partition, which a broker takes or refuses whole. */
+export const BATCH_BYTES_MAX = RECORD_BYTES_MAX + 1024;
+const REPLICAS = 3;
+const CODES = { unknownTopic: 3, topicExists: 36 } as const;
+const TOPIC_RESOURCE = 2;
+const SETTINGS = {
+  // Records go when Parley trims them, and never by themselves.
+  'cleanup.policy': 'delete',
+  'retention.ms': '-1',
+  'retention.bytes': '-1',
+  // What was trimmed leaves the disk with its whole segment.
+  'segment.bytes': String(128 * 1024 * 1024),
+  'segment.ms': String(6 * 3_600_000),
+  'unclean.leader.election.enable': 'false',
+  'flush.messages': '1',
+} as const;
+
+export interface TopicFacts {
+  readonly topic: string;
+  /** Of the partition that has the fewest. */
+  readonly replicas: number;
+  readonly settings: ReadonlyMap<string, string | null>;
+}
+
+/** A topic that an operator has made stays as it is, and needs no right to make one. */
+export async function makeTopic(
+  brokers: KafkaBrokers,
+  name: string,
+  partitions: number,
+): Promise<void> {
+  try {
+    await brokers.describe('upkeep', name);
+    return;
+  } catch (cause) {
+    if (!(cause instanceof Error && 'apiCode' in cause && cause.apiCode === CODES.unknownTopic))
+      throw cause;
+  }
+  const controller = await brokers.controller();
+  const replicationFactor = Math.min(REPLICAS, controller.brokers);
+  const settings = { ...SETTINGS, 'min.insync.replicas': String(Math.min(2, replicationFactor)) };
+  const configs = Object.entries(settings).map(([key, value]) => ({ name: key, value }));
+  const topic = { name, numPartitions: partitions, replicationFactor, assignments: [], configs };
+  const answer = await answerOf(
+    createTopicsV4.api.async(controller.connection, [topic], BROKER_WAIT_MS, false),
+  );
+  for (const { errorCode, errorMessage } of answer.topics)
+    if (errorCode !== CODES.topicExists) checkCode(errorCode, errorMessage);
+}
+
+export async function settingsOf(
+  brokers: KafkaBrokers,
+  topic: string,
+): Promise<TopicFacts['settings']> {
+  const { connection } = await brokers.controller();
+  const { results } = await describeConfigsV2.api.async(connection, [
+    { resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null },
+  ]);
+  return new Map(results[0]?.configs.map(({ name, value }) => [name, value ?? null]));
+}
+
+/** Refuses a topic that would not take the records. */
+export function kafkaDurability({ topic, replicas, settings }: TopicFacts): Durability {
+  if (settings.get('cleanup.policy')?.includes('compact') === true)
+    throw misconfigured(`the topic ${topic} is compacted: set cleanup.policy=delete`);
+  if (Number(settings.get('max.message.bytes') ?? Infinity) < BATCH_BYTES_MAX)
+    throw misconfigured(
+      `the topic ${topic} refuses large records: set max.message.bytes=${BATCH_BYTES_MAX} or more`,
+    );
+  const warnings: string[] = [];
+  const warn = (what: string, mend: string): void =>
+    void warnings.push(`the topic ${topic} ${what} loses acknowledged messages: ${mend}`);
+  const copies = Math.min(replicas, Number(settings.get('min.insync.replicas') ?? 1));
+  const isSynced = settings.get('flush.messages') === '1';
+  if (!isSynced)
+    warn(
+      'is not synced by Apache Kafka before it acknowledges, so a power cut of its brokers',
+      'set flush.messages=1',
+    );
+  if (replicas < 2)
+    warn('has one replica, so the loss of that disk', `give it ${REPLICAS} on as many brokers`);
+  else if (copies < 2)
+    warn('may acknowledge with one copy, so the loss of that broker', 'set min.insync.replicas=2');
+  if (settings.get('unclean.leader.election.enable') === 'true')
+    warn(
+      'may be led by a replica that is behind, so an election',
+      'set unclean.leader.election.enable=false',
+    );
+  for (const name of ['retention.ms', 'retention.bytes'])
+    if (Number(settings.get(name) ?? -1) >= 0)
+      warn(
+        'drops records that no snapshot may hold yet, so a node that is behind',
+        `set ${name}=-1`,
+      );
+  const where = copies < 2 ? '1 broker' : `${copies} brokers or more`;
+  return { promise: `${isSynced ? 'synced on' : 'in the memory of'} ${where}`, warnings };
+}

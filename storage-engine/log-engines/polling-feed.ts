@@ -1,0 +1,137 @@
+/**
+ * A feed that asks the engine again and again, less often while nothing comes. What this process wrote itself is
+ * shown with its acknowledgement, without being read: the owner of a shard waits for one commit and nothing else.
+ */
+import type { Feed, FeedListener, StoredRecord } from './contract.ts';
+import type { LogDriver, ReadRecords } from './log-driver.ts';
+
+const PAUSE_MS_MIN = 50;
+const PAUSE_MS_MAX = 200;
+/** After a read of this much there may be more, and the next follows at once. */
+export const BEHIND = { records: 256, bytes: 128 * 1024 } as const;
+
+/** `follow` makes a new one, by which a read that was under way is known to be void. */
+interface Cursor {
+  after: number;
+}
+
+interface FeedParts {
+  readonly listener: FeedListener;
+  readonly read: LogDriver['read'];
+  readonly ended: () => void;
+}
+
+export class PollingFeed implements Feed {
+  readonly #parts: FeedParts;
+  readonly #cursors = new Map<number, Cursor>();
+  #timer: NodeJS.Timeout | undefined;
+  #pauseMs = PAUSE_MS_MIN;
+  #isReading = false;
+  #isUrgent = false;
+  #isTroubled = false;
+  #isClosed = false;
+
+  constructor(parts: FeedParts) {
+    this.#parts = parts;
+  }
+
+  follow(shard: number, after: number): void {
+    if (this.#isClosed) return;
+    this.#cursors.set(shard, { after });
+    this.#hurry();
+  }
+
+  leave(shard: number): void {
+    this.#cursors.delete(shard);
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#cursors.clear();
+    clearTimeout(this.#timer);
+    this.#parts.ended();
+    return Promise.resolve();
+  }
+
+  /** Only the very next position is sure to have nothing before it. */
+  acknowledged(records: readonly StoredRecord[]): void {
+    const shown: StoredRecord[] = [];
+    for (const record of records) {
+      const cursor = this.#cursors.get(record.shard);
+      if (cursor === undefined || record.position <= cursor.after) continue;
+      if (record.position > cursor.after + 1) {
+        this.#hurry();
+        continue;
+      }
+      cursor.after = record.position;
+      shown.push({ ...record, bytes: Buffer.from(record.bytes) });
+    }
+    if (shown.length > 0) this.#parts.listener.records(shown);
+  }
+
+  #hurry(): void {
+    if (this.#isUrgent) return;
+    this.#isUrgent = true;
+    if (!this.#isReading) this.#readAfter(0);
+  }
+
+  #readAfter(delayMs: number): void {
+    clearTimeout(this.#timer);
+    // What a listener throws is a fault of ours, and nobody catches it.
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#read(), delayMs);
+  }
+
+  async #read(): Promise<void> {
+    this.#isUrgent = false;
+    if (this.#cursors.size === 0) return;
+    this.#isReading = true;
+    const asked = new Map(this.#cursors);
+    const from = [...asked].map(([shard, { after }]) => ({ shard, after }));
+    let found: ReadRecords | undefined;
+    let trouble: unknown;
+    try {
+      found = await this.#parts.read(from);
+    } catch (cause) {
+      trouble = cause;
+    }
+    if (this.#isClosed) return;
+    if (this.#isTroubled !== (found === undefined)) {
+      this.#isTroubled = found === undefined;
+      this.#parts.listener.troubled(trouble);
+    }
+    const shown = found === undefined ? 0 : this.#show(found.records, asked);
+    for (const { shard, after } of from)
+      if (found?.trimmed.includes(shard) === true) this.#showTrimmed({ shard, after }, asked);
+    this.#isReading = false;
+    this.#pauseMs = shown > 0 ? PAUSE_MS_MIN : Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
+    const isDue = found !== undefined && (this.#isUrgent || isBehind(found.records));
+    this.#readAfter(isDue ? 0 : this.#pauseMs);
+  }
+
+  #show(records: readonly StoredRecord[], asked: ReadonlyMap<number, Cursor>): number {
+    const shown = records.filter(({ shard, position }) => {
+      const cursor = this.#cursors.get(shard);
+      if (cursor === undefined || cursor !== asked.get(shard) || position <= cursor.after)
+        return false;
+      cursor.after = position;
+      return true;
+    });
+    if (shown.length > 0) this.#parts.listener.records(shown);
+    return shown.length;
+  }
+
+  /** A cursor that acknowledgements have moved since the question may be past what was trimmed. */
+  #showTrimmed(from: { shard: number; after: number }, asked: ReadonlyMap<number, Cursor>): void {
+    const cursor = this.#cursors.get(from.shard);
+    if (cursor !== asked.get(from.shard) || cursor?.after !== from.after) return;
+    this.#cursors.delete(from.shard);
+    this.#parts.listener.trimmed(from.shard);
+  }
+}
+
+function isBehind(records: readonly StoredRecord[]): boolean {
+  return (
+    records.length >= BEHIND.records ||
+    records.reduce((sum, { bytes }) => sum + bytes.length, 0) >= BEHIND.bytes
+  );
+}

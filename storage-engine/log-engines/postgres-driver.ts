@@ -1,0 +1,180 @@
+/** The shards' logs in PostgreSQL. The tables, and why readers see neither too much nor too little: postgres-statements.ts. */
+import { randomInt } from 'node:crypto';
+import type pg from 'pg';
+import { invariant } from '../../core/invariant.ts';
+import type { Durability, LogBounds, ShardRecord, StoredRecord } from './contract.ts';
+import { checkSameLogs, misconfigured, type Logs } from './engine-errors.ts';
+import type { LogDriver, ReadFrom, ReadRecords } from './log-driver.ts';
+import { BEHIND } from './polling-feed.ts';
+import { codeOf, PostgresPrimary, type Row } from './postgres-primary.ts';
+import { LOGS_FORMAT, statementsOf, type Statements } from './postgres-statements.ts';
+
+export interface PostgresLogTarget {
+  readonly hosts: readonly pg.ClientConfig[];
+  readonly schema: string;
+}
+
+/** Of one read, shared among its shards; each gets a record at least. */
+const READ_BYTES = 16 * 1024 * 1024;
+/** Readers that draw the same row of `proofs` only wait for each other's commit. */
+const READERS_MAX = 1024;
+/** A reader that finds nothing writes this often all the same: else it would stay with a deposed primary. */
+const PROOF_PERIOD_MS = 5_000;
+/** SQLSTATE of a name that is taken: another node makes the same at this moment. */
+const TAKEN = /^(23505|42P06|42P07|42710)$/;
+
+export class PostgresDriver implements LogDriver {
+  readonly #schema: string;
+  readonly #statements: Statements;
+  readonly #primary: PostgresPrimary;
+  readonly #reader = randomInt(READERS_MAX);
+  #logs: Logs | undefined;
+  #provedAtMs = performance.now();
+
+  constructor({ hosts, schema }: PostgresLogTarget) {
+    this.#schema = schema;
+    this.#statements = statementsOf(schema);
+    // Another host of the URL may be another server altogether.
+    const check = async (client: pg.Client): Promise<void> => {
+      if (this.#logs === undefined) return;
+      this.#checkLogs((await client.query<Row>(this.#statements.logs)).rows, this.#logs);
+    };
+    this.#primary = new PostgresPrimary({ hosts, check });
+  }
+
+  async open(logs: Logs): Promise<Durability> {
+    const statements = this.#statements;
+    const [present] = await this.#upkeep(statements.present, [this.#schema]);
+    if (present?.['has_schema'] !== true) await this.#make(statements.makeSchema);
+    if (present?.['has_tables'] !== true) await this.#make(statements.makeTables(logs));
+    this.#checkLogs(await this.#upkeep(statements.logs), logs);
+    this.#logs = logs;
+    const rows = await this.#upkeep(statements.settings);
+    return postgresDurability(
+      new Map(rows.map(({ name, setting }) => [String(name), String(setting)])),
+    );
+  }
+
+  async write(records: readonly ShardRecord[]): Promise<readonly number[]> {
+    const counts = new Map<number, number>();
+    const nths = records.map(({ shard }) => {
+      const nth = (counts.get(shard) ?? 0) + 1;
+      counts.set(shard, nth);
+      return nth;
+    });
+    const sizes = records.map(({ bytes }) => bytes.length);
+    let end = 1;
+    const starts = sizes.map((size) => (end += size) - size);
+    const { rows } = await this.#primary.query('write', {
+      name: 'append',
+      text: this.#statements.append,
+      values: [
+        ...[[...counts.keys()], [...counts.values()]],
+        ...[records.map(({ shard }) => shard), nths, starts, sizes],
+        // As one value the bytes travel as they are; in an array the library would spell them in hex.
+        Buffer.concat(records.map(({ bytes }) => bytes)),
+      ],
+    });
+    invariant(rows.length === counts.size, 'log-engine.each-shard-has-a-head');
+    const before = new Map(rows.map((row) => [row['shard'], Number(row['before'])]));
+    return records.map(({ shard }, at) => (before.get(shard) as number) + (nths[at] as number));
+  }
+
+  async read(from: readonly ReadFrom[]): Promise<ReadRecords> {
+    const nowMs = performance.now();
+    const isProofDue = nowMs - this.#provedAtMs >= PROOF_PERIOD_MS;
+    const bytesEach = Math.max(BEHIND.bytes, Math.floor(READ_BYTES / from.length));
+    const [shards, afters] = [from.map(({ shard }) => shard), from.map(({ after }) => after)];
+    // Not prepared: a plan that was made for an empty table would be kept for a full one.
+    const { rows } = await this.#primary.query('read', {
+      text: this.#statements.read,
+      values: [this.#reader, shards, afters, bytesEach, isProofDue],
+    });
+    if (isProofDue || rows.length > 0) this.#provedAtMs = nowMs;
+    const records: StoredRecord[] = [];
+    const trimmed: number[] = [];
+    for (const { shard, position, bytes } of rows) {
+      if (bytes instanceof Uint8Array)
+        records.push({ shard: Number(shard), position: Number(position), bytes });
+      else trimmed.push(Number(shard));
+    }
+    return { records: records.sort((a, b) => a.position - b.position), trimmed };
+  }
+
+  async bounds(): Promise<readonly LogBounds[]> {
+    const query = { name: 'bounds', text: this.#statements.bounds, values: [this.#reader] };
+    const { rows } = await this.#primary.query('bounds', query);
+    return rows.map(({ trimmed, last }) => ({ first: Number(trimmed) + 1, last: Number(last) }));
+  }
+
+  /** The head is held for the mark alone; the rows go afterwards, in pieces, with those that a broken trim left. */
+  async trim(shard: number, through: number): Promise<void> {
+    const [head] = await this.#upkeep(this.#statements.markTrimmed, [shard, through]);
+    const removal = {
+      text: this.#statements.removeTrimmed,
+      values: [shard, head?.['trimmed'] ?? 0],
+    };
+    for (let removed = 1; removed > 0; )
+      removed = (await this.#primary.query('upkeep', removal)).rowCount ?? 0;
+  }
+
+  close(): Promise<void> {
+    return this.#primary.close();
+  }
+
+  async #upkeep(text: string, values: unknown[] = []): Promise<readonly Row[]> {
+    return (await this.#primary.query('upkeep', { text, values })).rows;
+  }
+
+  async #make(text: string): Promise<void> {
+    await this.#upkeep(text).catch((cause: unknown) => {
+      if (!TAKEN.test(codeOf(cause))) throw cause;
+    });
+  }
+
+  #checkLogs([row]: readonly Row[], wanted: Logs): void {
+    const where = `the schema ${this.#schema}`;
+    if (row?.['format'] !== LOGS_FORMAT)
+      throw misconfigured(`${where} holds no logs that this version of Parley can read`);
+    const found = { cluster: String(row['cluster']), shards: Number(row['shards']) };
+    checkSameLogs(where, { found, wanted });
+  }
+}
+
+/** By the server's settings, as they hold for this user and database. */
+export function postgresDurability(settings: ReadonlyMap<string, string>): Durability {
+  const [fsync, commit, names] = ['fsync', 'synchronous_commit', 'synchronous_standby_names'].map(
+    (name) => settings.get(name),
+  );
+  if (fsync === undefined || commit === undefined || names === undefined)
+    return {
+      promise: 'committed',
+      warnings: [
+        "the server of PARLEY_LOG_URL does not show PostgreSQL's settings of durability: see in its manual that a commit is synced and replicated before it is answered",
+      ],
+    };
+  const warnings: string[] = [];
+  const warn = (what: string, mend: string): void =>
+    void warnings.push(`the PostgreSQL of PARLEY_LOG_URL ${what}: set ${mend}`);
+  const [commitOn, lost] = ['synchronous_commit = on', 'loses acknowledged messages'];
+  if (fsync === 'off') warn(`never syncs, so a power cut ${lost}`, 'fsync = on');
+  if (commit === 'off') warn(`answers before it syncs, so a crash ${lost}`, commitOn);
+  if (names.trim() === '')
+    warn(
+      `has no synchronous standby, so the loss of its disk or a failover ${lost}`,
+      'synchronous_standby_names',
+    );
+  else if (commit === 'local')
+    warn(`does not wait for its standby, so a failover ${lost}`, commitOn);
+  else if (commit === 'remote_write')
+    warn(
+      `does not wait until its standby has synced, so a power cut there and a failover ${lost}`,
+      commitOn,
+    );
+  if (commit === 'off') return { promise: 'in the memory of the primary', warnings };
+  const here = `${fsync === 'off' ? 'written' : 'synced'} on the primary`;
+  if (names.trim() === '' || commit === 'local') return { promise: here, warnings };
+  const count = Number(/^\s*(?:(?:any|first)\s+)?(\d+)\s*\(/i.exec(names)?.[1] ?? 1);
+  const there = `${commit === 'remote_write' ? 'written' : 'synced'} on ${count} standby${count === 1 ? '' : 's'}`;
+  return { promise: `${here} and ${there}`, warnings };
+}

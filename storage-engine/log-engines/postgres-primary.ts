@@ -1,0 +1,194 @@
+/** Connections to the one of several PostgreSQL servers that takes writes, whichever that is by now. */
+import pg from 'pg';
+import { ParleyError } from '../../core/errors.ts';
+import { closed, misconfigured, unavailable } from './engine-errors.ts';
+import type { Lane } from './log-driver.ts';
+
+export type Row = Readonly<Record<string, unknown>>;
+
+export interface PrimaryOptions {
+  readonly hosts: readonly pg.ClientConfig[];
+  /** Run on each new connection before it is used. */
+  readonly check: (client: pg.Client) => Promise<void>;
+}
+
+const CONNECT_DEADLINE_MS = 5_000;
+const QUERY_DEADLINE_MS = 10_000;
+const WAITING_MAX = 1_000;
+/**
+ * The server gives up first, so that statements of callers who have left do not pile up behind a lock. Under a
+ * stricter isolation writers of one shard would fail where they now wait.
+ */
+const SESSION = `set statement_timeout = ${QUERY_DEADLINE_MS - 1_000};
+  set session characteristics as transaction isolation level read committed`;
+/** Classes of SQLSTATE: who may connect, a database that is missing, a right that is missing. */
+const LASTING = /^(28...|3D000|42501)$/;
+
+interface Connection {
+  readonly client: pg.Client;
+  readonly host: number;
+}
+
+interface LaneState {
+  connection: Connection | undefined;
+  last: Promise<unknown>;
+  waiting: number;
+  failure: ParleyError | undefined;
+}
+
+export class PostgresPrimary {
+  readonly #options: PrimaryOptions;
+  readonly #lanes = new Map<Lane, LaneState>();
+  readonly #clients = new Set<pg.Client>();
+  #host = 0;
+  #isClosed = false;
+
+  constructor(options: PrimaryOptions) {
+    this.#options = options;
+  }
+
+  /** One transaction. Resolves only if its commit has waited for all that the server's settings demand. */
+  async query(name: Lane, query: pg.QueryConfig): Promise<pg.QueryResult<Row>> {
+    const lane = this.#laneOf(name);
+    if (lane.waiting >= WAITING_MAX)
+      throw new ParleyError('OVERLOADED', 'the log engine has too many requests waiting');
+    lane.waiting++;
+    const failureBefore = lane.failure;
+    const result = lane.last.then(() => {
+      // Those that waited fail with the one before them: none waits for more than one deadline.
+      if (lane.failure !== undefined && lane.failure !== failureBefore) throw lane.failure;
+      return this.#run(lane, query);
+    });
+    lane.last = result.catch(() => undefined).finally(() => lane.waiting--);
+    return result;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const client of this.#clients) this.#drop(client);
+    await Promise.all([...this.#lanes.values()].map(({ last }) => last));
+  }
+
+  #laneOf(name: Lane): LaneState {
+    const idle = { connection: undefined, last: Promise.resolve(), waiting: 0, failure: undefined };
+    const lane = this.#lanes.get(name) ?? idle;
+    this.#lanes.set(name, lane);
+    return lane;
+  }
+
+  async #run(lane: LaneState, query: pg.QueryConfig): Promise<pg.QueryResult<Row>> {
+    try {
+      const kept = lane.connection;
+      if (kept === undefined || !this.#clients.has(kept.client) || kept.host !== this.#host) {
+        if (kept !== undefined) this.#drop(kept.client);
+        lane.connection = await this.#connect();
+      }
+      return await this.#ask(lane.connection as Connection, query);
+    } catch (cause) {
+      lane.failure = this.#isClosed ? closed() : (cause as ParleyError);
+      throw lane.failure;
+    }
+  }
+
+  async #ask({ client, host }: Connection, query: pg.QueryConfig): Promise<pg.QueryResult<Row>> {
+    // A wait for the standby that somebody cancels ends as a success, with a warning and nothing else.
+    let warning: string | undefined;
+    const heed = (notice: { code?: string | undefined; message?: string | undefined }): void => {
+      if (notice.code === '01000' || notice.code === '57P01') warning = notice.message ?? '';
+    };
+    client.on('notice', heed);
+    try {
+      const result = await client.query<Row>(query);
+      if (warning !== undefined) throw new Error(warning);
+      return result;
+    } catch (cause) {
+      this.#drop(client);
+      // A server that hangs may have been deposed: the others are asked first.
+      if (host === this.#host) this.#host = (host + 1) % this.#options.hosts.length;
+      throw refusalOf([{ client, cause }]);
+    } finally {
+      client.off('notice', heed);
+    }
+  }
+
+  async #connect(): Promise<Connection> {
+    const { hosts, check } = this.#options;
+    const failures: Failure[] = [];
+    const first = this.#host;
+    for (let tried = 0; tried < hosts.length && !this.#isClosed; tried++) {
+      const host = (first + tried) % hosts.length;
+      const client = this.#clientOf(hosts[host] as pg.ClientConfig);
+      try {
+        await client.connect();
+        await client.query(SESSION);
+        const { rows } = await client.query<Row>('show transaction_read_only');
+        if (rows[0]?.['transaction_read_only'] !== 'off') throw new Error('it takes no writes');
+        await check(client);
+        this.#host = host;
+        return { client, host };
+      } catch (cause) {
+        this.#drop(client);
+        failures.push({ client, cause });
+      }
+    }
+    throw refusalOf(failures);
+  }
+
+  #clientOf(config: pg.ClientConfig): pg.Client {
+    const client = new pg.Client({
+      ...config,
+      connectionTimeoutMillis: CONNECT_DEADLINE_MS,
+      query_timeout: QUERY_DEADLINE_MS,
+      keepAlive: true,
+      application_name: 'parley-log',
+    });
+    this.#clients.add(client);
+    client.on('error', () => this.#drop(client));
+    return client;
+  }
+
+  /** Without a goodbye, for which a server that hangs would keep the caller waiting. */
+  #drop(client: pg.Client): void {
+    if (this.#clients.delete(client)) client.connection.stream.destroy();
+  }
+}
+
+interface Failure {
+  readonly client: pg.Client;
+  readonly cause: unknown;
+}
+
+/** The SQLSTATE, or the code of the system or of TLS, behind a refusal. */
+export function codeOf(thrown: unknown): string {
+  const cause = thrown instanceof ParleyError ? thrown.cause : thrown;
+  return cause instanceof Error && 'code' in cause ? String(cause.code) : '';
+}
+
+function refusalOf(failures: readonly Failure[]): ParleyError {
+  const ours = failures.find(({ cause }) => cause instanceof ParleyError)?.cause;
+  if (ours instanceof ParleyError) return ours;
+  const each = failures.map(
+    ({ client, cause }) => `${client.host}:${client.port}: ${wordsOf(cause)}`,
+  );
+  const message = `the PostgreSQL of PARLEY_LOG_URL cannot be used (${each.join('; ')})`;
+  const lasting = failures.find(({ cause }) => isLasting(cause));
+  return lasting === undefined
+    ? unavailable(message, failures[0]?.cause)
+    : misconfigured(message, lasting.cause);
+}
+
+function isLasting(cause: unknown): boolean {
+  return (
+    LASTING.test(codeOf(cause)) ||
+    /CERT|^UNABLE_TO_/.test(codeOf(cause)) ||
+    // The library has no codes for these.
+    /does not support SSL|password must be a/.test(wordsOf(cause))
+  );
+}
+
+function wordsOf(cause: unknown): string {
+  const words = cause instanceof Error ? cause.message : '';
+  if (words === 'Query read timeout')
+    return `no answer within ${QUERY_DEADLINE_MS / 1000} s, as when its synchronous standby is away`;
+  return words === '' ? codeOf(cause) : words;
+}

@@ -1,0 +1,123 @@
+/**
+ * A LogEngine over the single requests of a driver. One write is under way at a time, and whatever is appended
+ * meanwhile, of whichever shards, is the next: one commit covers it all, and no timer batches anything.
+ */
+import { ParleyError } from '../../core/errors.ts';
+import type {
+  Durability,
+  Feed,
+  FeedListener,
+  LogBounds,
+  LogEngine,
+  ShardRecord,
+} from './contract.ts';
+import { checkRecords, closed, type Logs } from './engine-errors.ts';
+import type { LogDriver } from './log-driver.ts';
+import { PollingFeed } from './polling-feed.ts';
+
+/** A write takes whole calls until it has this much. */
+const WRITE_BYTES = 4 * 1024 * 1024;
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/** What a record is taken to cost beside its bytes. */
+const RECORD_OVERHEAD_BYTES = 100;
+
+interface Waiting {
+  readonly records: readonly ShardRecord[];
+  readonly bytes: number;
+  readonly resolve: (positions: readonly number[]) => void;
+  readonly reject: (cause: unknown) => void;
+}
+
+export class RemoteLogEngine implements LogEngine {
+  readonly #driver: LogDriver;
+  readonly #feeds = new Set<PollingFeed>();
+  readonly #waiting: Waiting[] = [];
+  #waitingBytes = 0;
+  #shards = 0;
+  #writing: Promise<void> | undefined;
+  #isClosed = false;
+
+  constructor(driver: LogDriver) {
+    this.#driver = driver;
+  }
+
+  async open(logs: Logs): Promise<Durability> {
+    const durability = await this.#driver.open(logs);
+    this.#shards = logs.shards;
+    return durability;
+  }
+
+  async append(given: readonly ShardRecord[]): Promise<readonly number[]> {
+    if (this.#isClosed) throw closed();
+    checkRecords(given, this.#shards);
+    if (given.length === 0) return [];
+    if (this.#waitingBytes >= WAITING_BYTES_MAX)
+      throw new ParleyError('OVERLOADED', 'the log engine is slower than those who write');
+    // Copies: the caller may use its buffers again.
+    const records = given.map(({ shard, bytes }) => ({ shard, bytes: Buffer.from(bytes) }));
+    const bytes = records.reduce((sum, one) => sum + one.bytes.length + RECORD_OVERHEAD_BYTES, 0);
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ records, bytes, resolve, reject });
+      this.#waitingBytes += bytes;
+      this.#writing ??= this.#writeAll();
+    });
+  }
+
+  feed(listener: FeedListener): Feed {
+    const feed: PollingFeed = new PollingFeed({
+      listener,
+      read: (from) => this.#driver.read(from),
+      ended: () => this.#feeds.delete(feed),
+    });
+    this.#feeds.add(feed);
+    return feed;
+  }
+
+  bounds(): Promise<readonly LogBounds[]> {
+    return this.#driver.bounds();
+  }
+
+  trim(shard: number, through: number): Promise<void> {
+    return this.#driver.trim(shard, through);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...[...this.#feeds].map((feed) => feed.close()), this.#driver.close()]);
+    await this.#writing;
+  }
+
+  async #writeAll(): Promise<void> {
+    // The calls of one turn go together.
+    await Promise.resolve();
+    while (this.#waiting.length > 0) await this.#write(this.#take(WRITE_BYTES));
+    this.#writing = undefined;
+  }
+
+  async #write(calls: readonly Waiting[]): Promise<void> {
+    const records = calls.flatMap((call) => call.records);
+    let positions: readonly number[];
+    try {
+      positions = await this.#driver.write(records);
+    } catch (cause) {
+      // Those that wait fail with it: none waits for more than one deadline.
+      for (const { reject } of [...calls, ...this.#take(Infinity)]) reject(cause);
+      return;
+    }
+    let at = 0;
+    for (const call of calls) call.resolve(positions.slice(at, (at += call.records.length)));
+    const stored = records.map((one, index) => ({ ...one, position: positions[index] as number }));
+    for (const feed of this.#feeds) feed.acknowledged(stored);
+  }
+
+  #take(bytesWanted: number): Waiting[] {
+    let [count, bytes] = [0, 0];
+    for (const call of this.#waiting) {
+      if (bytes >= bytesWanted) break;
+      count++;
+      bytes += call.bytes;
+    }
+    this.#waitingBytes -= bytes;
+    return this.#waiting.splice(0, count);
+  }
+}

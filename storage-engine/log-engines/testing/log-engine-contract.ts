@@ -1,0 +1,257 @@
+/** What every LogEngine promises, and no more: the weak twin passes it too. */
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, it } from 'mocha';
+import { ParleyError } from '../../../core/errors.ts';
+import {
+  RECORD_BYTES_MAX,
+  type Feed,
+  type LogEngine,
+  type ShardRecord,
+  type StoredRecord,
+} from '../contract.ts';
+
+/** A place for logs where there are none yet. */
+export interface EnginePlace {
+  /** The end of another node. */
+  connect(): Promise<LogEngine>;
+  until(holds: () => boolean, what: string): Promise<void>;
+  /** The engine is away while `meanwhile` runs. */
+  without(meanwhile: () => Promise<void>): Promise<void>;
+}
+
+export const LOGS = { cluster: 'c0ffee', shards: 4 } as const;
+const ATTEMPTS_MAX = 30;
+
+/** What a feed has shown. */
+export class Reader {
+  readonly records: StoredRecord[] = [];
+  readonly trimmed: number[] = [];
+  readonly troubles: unknown[] = [];
+  readonly feed: Feed;
+
+  constructor(engine: LogEngine, shards: readonly number[] = []) {
+    this.feed = engine.feed({
+      records: (records) => this.records.push(...records),
+      trimmed: (shard) => this.trimmed.push(shard),
+      troubled: (cause) => this.troubles.push(cause),
+    });
+    for (const shard of shards) this.feed.follow(shard, 0);
+  }
+
+  /** Each as `position text`. */
+  of(shard: number): string[] {
+    return this.records
+      .filter((one) => one.shard === shard)
+      .map(({ position, bytes }) => `${position} ${Buffer.from(bytes).toString()}`);
+  }
+
+  has(shard: number, position: number | undefined): boolean {
+    return this.records.some((one) => one.shard === shard && one.position === position);
+  }
+}
+
+export function record(shard: number, text: string): ShardRecord {
+  return { shard, bytes: Buffer.from(text) };
+}
+
+export function isRefusal(reason: string, words = /./): (thrown: unknown) => boolean {
+  return (thrown) =>
+    thrown instanceof ParleyError && thrown.reason === reason && words.test(thrown.message);
+}
+
+/** As callers do: what may pass is tried again. */
+export async function surely<T>(call: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await call();
+    } catch (thrown) {
+      if (attempt === ATTEMPTS_MAX || !isRefusal('BACKEND_UNAVAILABLE')(thrown)) throw thrown;
+    }
+  }
+}
+
+export function logEngineContract(newPlace: () => EnginePlace): void {
+  let place: EnginePlace;
+  let engine: LogEngine;
+  const engines: LogEngine[] = [];
+  const connected = async (): Promise<LogEngine> => {
+    const one = await place.connect();
+    engines.push(one);
+    return one;
+  };
+  const opened = async (): Promise<LogEngine> => {
+    const one = await connected();
+    await surely(() => one.open(LOGS));
+    return one;
+  };
+  const append = async (shard: number, text: string): Promise<number> =>
+    (await surely(() => engine.append([record(shard, text)])))[0] as number;
+  const shows = (reader: Reader, shard: number, position: number | undefined): Promise<void> =>
+    place.until(() => reader.has(shard, position), `position ${position} of shard ${shard}`);
+
+  beforeEach(async () => {
+    place = newPlace();
+    // Nodes that start at once make the logs at once.
+    [engine] = await Promise.all([opened(), opened(), opened()]);
+  });
+  afterEach(() => Promise.all(engines.splice(0).map((one) => one.close())));
+
+  it('new logs are empty, and those of another cluster or number of shards are refused', async () => {
+    assert.deepEqual(await engine.bounds(), new Array(LOGS.shards).fill({ first: 1, last: 0 }));
+    const other = await connected();
+    await assert.rejects(
+      other.open({ ...LOGS, cluster: 'decaf' }),
+      isRefusal('BAD_FIELD', /another cluster/),
+    );
+    await assert.rejects(other.open({ ...LOGS, shards: 8 }), isRefusal('BAD_FIELD', /4 shards/));
+    assert.notEqual((await other.open(LOGS)).promise, '');
+  });
+
+  it('a record is read at its position byte for byte: an empty one, and many of the largest in one call', async () => {
+    const sizes = [0, 1, 256, ...new Array<number>(6).fill(RECORD_BYTES_MAX), 7];
+    const records = sizes.map((size, at) => ({
+      shard: at === 1 ? 0 : 2,
+      bytes: Uint8Array.from({ length: size }, (_, index) => index * 31 + at),
+    }));
+    const positions = await surely(() => engine.append(records));
+    const reader = new Reader(await opened(), [0, 2]);
+    for (const [at, { shard, bytes }] of records.entries()) {
+      await shows(reader, shard, positions[at]);
+      const read = reader.records.find(
+        (one) => one.shard === shard && one.position === positions[at],
+      );
+      assert.equal(Buffer.compare(read?.bytes as Uint8Array, bytes), 0, `record ${at}`);
+    }
+    const ofOne = positions.filter((_, at) => at !== 1);
+    assert.deepEqual(
+      ofOne,
+      ofOne.toSorted((a, b) => a - b),
+    );
+  });
+
+  it('a caller may use its buffer again as soon as it has called', async () => {
+    const reader = new Reader(engine, [1]);
+    const [position] = await surely(() => {
+      const bytes = Buffer.from('kept');
+      const appended = engine.append([{ shard: 1, bytes }]);
+      bytes.fill(0);
+      return appended;
+    });
+    await shows(reader, 1, position);
+    assert.ok(reader.of(1).includes(`${position} kept`));
+  });
+
+  it('of writers that overlap, every reader sees one order with nothing left out', async () => {
+    const shards = [0, 1, 2, 3];
+    const writers = [engine, await opened(), await opened()];
+    const readers = [...writers, await opened()].map((one) => new Reader(one, shards));
+    const acknowledged = shards.map(() => new Array<string>());
+    const write = async (writer: LogEngine, name: number): Promise<void> => {
+      for (let call = 0; call < 40; call++) {
+        // In changing orders, which would be a deadlock to locks that are taken as they come.
+        const some = shards.map((at) => (name + call * at + at) % shards.length);
+        const texts = some.map((_, at) => `${name}.${call}.${at}`);
+        const records = some.map((shard, at) => record(shard, texts[at] as string));
+        const positions = await surely(() => writer.append(records));
+        for (const [at, shard] of some.entries())
+          acknowledged[shard]?.push(`${positions[at]} ${texts[at]}`);
+      }
+    };
+    await Promise.all([...writers, ...writers].map(write));
+    const bounds = await engine.bounds();
+    readers.push(new Reader(await opened(), shards));
+    for (const [shard, { last }] of bounds.entries()) {
+      for (const reader of readers) await shows(reader, shard, last);
+      const [first = [], ...others] = readers.map((reader) =>
+        reader.of(shard).filter((line) => Number.parseInt(line, 10) <= last),
+      );
+      for (const other of others) assert.deepEqual(other, first);
+      const positions = first.map((line) => Number.parseInt(line, 10));
+      assert.deepEqual(
+        positions,
+        [...new Set(positions)].sort((a, b) => a - b),
+      );
+      assert.deepEqual(
+        acknowledged[shard]?.filter((line) => !first.includes(line)),
+        [],
+      );
+    }
+  });
+
+  it('a reader that is thousands of records behind gets them all', async () => {
+    const records = Array.from({ length: 3000 }, (_, at) => record(3, `r${at}`));
+    const positions = await surely(() => engine.append(records));
+    const reader = new Reader(engine, [3]);
+    await shows(reader, 3, positions.at(-1));
+    const seen = new Set(reader.of(3));
+    assert.ok(positions.every((position, at) => seen.has(`${position} r${at}`)));
+  });
+
+  it('following anew replaces what was to come, and a shard that is left shows nothing', async () => {
+    const [, second, third] = [await append(0, 'a'), await append(0, 'b'), await append(0, 'c')];
+    const reader = new Reader(engine, [0, 1]);
+    reader.feed.follow(0, second);
+    assert.equal(reader.records.length, 0, 'never from inside a call');
+    await shows(reader, 0, third);
+    assert.ok(reader.records.every(({ position }) => position > second));
+    reader.feed.leave(0);
+    const fourth = await append(0, 'd');
+    await shows(reader, 1, await append(1, 'later'));
+    assert.ok(!reader.has(0, fourth));
+    reader.records.length = 0;
+    reader.feed.follow(0, 0);
+    await shows(reader, 0, fourth);
+    assert.match(reader.of(0)[0] ?? '', / a$/);
+  });
+
+  it('trimming takes what lies before, tells those who needed it, and positions go on', async () => {
+    const [first, second, third] = [
+      await append(1, 'a'),
+      await append(1, 'b'),
+      await append(1, 'c'),
+    ];
+    await engine.trim(1, second);
+    await engine.trim(1, first);
+    assert.equal((await engine.bounds())[1]?.first, second + 1);
+    const [behind, level] = [new Reader(engine), new Reader(engine)];
+    behind.feed.follow(1, first);
+    level.feed.follow(1, second);
+    await shows(level, 1, third);
+    await place.until(() => behind.trimmed.length > 0, 'word of the trimming');
+    await engine.trim(1, third);
+    const fourth = await append(1, 'd');
+    assert.ok(fourth > third);
+    await shows(level, 1, fourth);
+    assert.deepEqual([behind.trimmed, behind.records, level.trimmed], [[1], [], []]);
+    assert.deepEqual((await engine.bounds())[0], { first: 1, last: 0 });
+  });
+
+  it('while the engine is away calls are rejected and feeds say so; then all goes on', async () => {
+    const reader = new Reader(await opened(), [0]);
+    const before = await append(0, 'before');
+    await shows(reader, 0, before);
+    await place.without(async () => {
+      const calls = [engine.append([record(0, 'lost')]), engine.bounds(), engine.trim(1, 0)];
+      await Promise.all(
+        calls.map((call) => assert.rejects(call, isRefusal('BACKEND_UNAVAILABLE'))),
+      );
+      await place.until(() => reader.troubles.at(-1) !== undefined, 'word of the trouble');
+    });
+    const after = await append(0, 'after');
+    await shows(reader, 0, after);
+    assert.equal(reader.troubles.at(-1), undefined);
+    const fresh = new Reader(engine, [0]);
+    await shows(fresh, 0, after);
+    assert.ok(fresh.of(0).includes(`${before} before`));
+  });
+
+  it('closing ends what is under way, and later calls are refused', async () => {
+    const reader = new Reader(engine, [0]);
+    const underWay = Promise.allSettled([engine.append([record(0, 'a')]), engine.bounds()]);
+    await engine.close();
+    await underWay;
+    await assert.rejects(engine.append([record(0, 'b')]), isRefusal('DRAINING'));
+    await assert.rejects(engine.bounds(), isRefusal('DRAINING'));
+    assert.deepEqual([reader.records, reader.troubles], [[], []]);
+  });
+}

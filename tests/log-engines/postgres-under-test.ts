@@ -1,0 +1,174 @@
+/** A real PostgreSQL from npm's binaries on a free port of 127.0.0.1, which may be killed, copied and promoted. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pg from 'pg';
+import { freePort } from '../../core/testing/free-port.ts';
+import { accountFor, giveTo } from '../../server/postgres-account.ts';
+import { installedBinaries, runnableBinaries } from '../../server/postgres-binaries.ts';
+import { clusterSpawn, makeCluster } from '../../server/postgres-cluster.ts';
+import { postgresProcessesOn, removeTraces } from '../../server/postmaster.ts';
+import { until } from '../system/life-kit.ts';
+
+export const PASSWORD = 'pass@word-of-the-log';
+const WAIT_MS_MAX = 120_000;
+/** Not part of a copy: a standby gets its log from the primary. */
+const NOT_COPIED = /^(postmaster\.|backup_label|pg_internal\.init$|mmap\.|[0-9A-F]{24})/;
+
+export function urlOf(servers: readonly PostgresUnderTest[], schema = 'parley_log'): string {
+  const hosts = servers.map(({ port }) => `127.0.0.1:${port}`).join(',');
+  return `postgres://parley:${encodeURIComponent(PASSWORD)}@${hosts}/postgres?sslmode=disable&schema=${schema}`;
+}
+
+export class PostgresUnderTest {
+  readonly port: number;
+  readonly #directory = mkdtempSync(join(tmpdir(), 'parley-log-postgres-'));
+  readonly #data = join(this.#directory, 'data');
+  readonly #runAs = accountFor(undefined);
+  readonly #binaries = runnableBinaries(installedBinaries(), this.#runAs, this.#directory);
+  #child: ChildProcess | undefined;
+  #primaryPort: number | undefined;
+
+  private constructor(port: number) {
+    this.port = port;
+  }
+
+  static async primary(): Promise<PostgresUnderTest> {
+    const server = new PostgresUnderTest(await freePort());
+    const { initdb } = server.#binaries;
+    await makeCluster({
+      initdb,
+      clusterDir: server.#data,
+      password: PASSWORD,
+      runAs: server.#runAs,
+    });
+    writeFileSync(
+      join(server.#data, 'pg_hba.conf'),
+      ['all', 'replication']
+        .map((what) => `host ${what} all 127.0.0.1/32 scram-sha-256\n`)
+        .join(''),
+    );
+    await server.start();
+    return server;
+  }
+
+  /** Whichever of the two is the primary answers no commit before the other has synced it. */
+  static async pair(): Promise<[PostgresUnderTest, PostgresUnderTest]> {
+    const primary = await PostgresUnderTest.primary();
+    await primary.ask("alter system set synchronous_standby_names = '*'");
+    await primary.ask('select pg_reload_conf()');
+    const standby = new PostgresUnderTest(await freePort());
+    await standby.follow(primary);
+    return [primary, standby];
+  }
+
+  async start(): Promise<void> {
+    const settings = {
+      ...{ port: this.port, listen_addresses: '127.0.0.1', unix_socket_directories: '' },
+      ...{
+        wal_keep_size: '1GB',
+        dynamic_shared_memory_type: 'mmap',
+        wal_retrieve_retry_interval: 200,
+      },
+      primary_conninfo: `host=127.0.0.1 port=${this.#primaryPort ?? this.port} user=parley password=${PASSWORD}`,
+    };
+    const flags = Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
+    const child = spawn(this.#binaries.postgres, ['-D', '/proc/self/cwd', ...flags], {
+      ...clusterSpawn(this.#data, this.#runAs),
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    this.#child = child;
+    let said = '';
+    child.stderr?.on('data', (bytes: Buffer) => (said = (said + bytes.toString()).slice(-8000)));
+    const isSettled = (): boolean => /ready to accept/.test(said) || child.exitCode !== null;
+    await until(isSettled, 'PostgreSQL', WAIT_MS_MAX);
+    if (child.exitCode !== null) throw new Error(said);
+  }
+
+  /** All its processes at once, as when the machine is gone. */
+  async kill(): Promise<void> {
+    this.#child = undefined;
+    const areGone = (): boolean => {
+      const left = postgresProcessesOn(this.#data);
+      for (const pid of left) signal(pid, 'SIGKILL');
+      return left.length === 0;
+    };
+    await until(areGone, 'the end of PostgreSQL', WAIT_MS_MAX);
+    removeTraces(this.#data);
+  }
+
+  async promote(): Promise<void> {
+    await this.ask('select pg_promote(true, 100)');
+  }
+
+  /** Forgets all it had, and is the standby of `primary`, which goes on working meanwhile. */
+  async follow(primary: PostgresUnderTest): Promise<void> {
+    rmSync(this.#data, { recursive: true, force: true });
+    const client = await primary.connect();
+    await client.query("select pg_backup_start('standby', true)");
+    copyInto(this.#data, primary.#data);
+    const { rows } = await client.query<{ labelfile: string }>(
+      'select * from pg_backup_stop(false)',
+    );
+    await client.end();
+    writeFileSync(join(this.#data, 'backup_label'), rows[0]?.labelfile ?? '');
+    writeFileSync(join(this.#data, 'standby.signal'), '');
+    if (this.#runAs !== undefined) giveTo(this.#data, this.#runAs);
+    this.#primaryPort = primary.port;
+    await this.start();
+    const isInSync = async (): Promise<boolean> =>
+      (await primary.ask("select from pg_stat_replication where sync_state = 'sync'")).length > 0;
+    await until(isInSync, 'a synchronous standby', WAIT_MS_MAX);
+  }
+
+  async connect(): Promise<pg.Client> {
+    const client = new pg.Client({
+      ...{ host: '127.0.0.1', port: this.port, ssl: false },
+      ...{ user: 'parley', password: PASSWORD, database: 'postgres' },
+    });
+    client.on('error', () => undefined);
+    await client.connect();
+    return client;
+  }
+
+  async ask(text: string): Promise<Record<string, unknown>[]> {
+    const client = await this.connect();
+    try {
+      return (await client.query<Record<string, unknown>>(text)).rows;
+    } finally {
+      await client.end();
+    }
+  }
+
+  async remove(): Promise<void> {
+    const child = this.#child;
+    // Not killed: it gives its shared memory back.
+    if (child?.kill('SIGQUIT') === true) await once(child, 'exit');
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+}
+
+function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch {
+    // It has ended by itself.
+  }
+}
+
+function copyInto(copy: string, original: string): void {
+  mkdirSync(copy, { mode: 0o700 });
+  for (const entry of readdirSync(original, { withFileTypes: true })) {
+    const [to, from] = [join(copy, entry.name), join(original, entry.name)];
+    if (entry.isDirectory()) copyInto(to, from);
+    else if (!NOT_COPIED.test(entry.name))
+      try {
+        copyFileSync(from, to);
+      } catch (cause) {
+        // Files come and go while a server runs; its log mends that.
+        if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
+      }
+  }
+}
