@@ -1,4 +1,7 @@
 /** `npm run bench -- <scenario> [options]`: starts the server itself unless given a URL. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { medians } from './medians.ts';
@@ -16,11 +19,13 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-type RunOptions = BenchOptions & { readonly runs: number };
+type RunOptions = BenchOptions & { readonly runs: number; readonly logUrl?: string };
 
 async function run(name: string, options: RunOptions): Promise<void> {
   const scenario = SCENARIOS[name];
   if (scenario === undefined) throw new TypeError(`no scenario ${name}`);
+  if (options.logUrl !== undefined && options.runs > 1)
+    program.error('--log-url holds the logs of one server: give each run a place of its own');
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
     const report = await once(name, scenario, options);
@@ -31,29 +36,43 @@ async function run(name: string, options: RunOptions): Promise<void> {
   const report = medians(reports) as Report;
   for (const [field, value] of Object.entries(report))
     process.stderr.write(`${field.padEnd(24)} ${JSON.stringify(value)}\n`);
-  const terms = { durability: 'synced before commit', tls: options.tls, replicas: options.nodes };
-  say(JSON.stringify({ scenario: name, ...terms, options, ...report }));
+  // The URL may hold a password.
+  const { logUrl, ...shown } = options;
+  const durability =
+    logUrl === undefined ? 'synced before commit' : `as ${logUrl.split(':')[0]} is set up`;
+  const terms = { durability, tls: options.tls, replicas: options.nodes };
+  say(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
 }
 
-async function once(name: string, scenario: Scenario, options: BenchOptions): Promise<Report> {
-  const server = await serverFor(name, options);
+async function once(name: string, scenario: Scenario, options: RunOptions): Promise<Report> {
+  // Snapshots of logs in an engine lie in media storage, which all nodes share.
+  const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
+  const { logUrl } = options;
+  const engine = logUrl === undefined ? {} : { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: mediaDir };
+  let server: ServerUnderLoad | undefined;
   try {
+    server = await serverFor(name, options, engine);
     return await scenario(server, options);
   } finally {
-    await server.stop();
+    await server?.stop();
+    rmSync(mediaDir, { recursive: true, force: true });
   }
 }
 
-function serverFor(name: string, { url, nodes, tls }: BenchOptions): Promise<ServerUnderLoad> {
+function serverFor(
+  name: string,
+  { url, nodes, tls }: BenchOptions,
+  engine: Readonly<Record<string, string>>,
+): Promise<ServerUnderLoad> {
   if (url !== undefined) return serverAt(url);
   // With one shard one node leads everything.
-  if (name === 'failover') return startCluster({ PARLEY_SHARDS: '1' });
+  if (name === 'failover') return startCluster({ ...engine, PARLEY_SHARDS: '1' });
   // The push service that is played is on this machine.
   const own = {
     push: { PARLEY_PUSH_PRIVATE: 'on' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
-  const settings = { ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
+  const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
   return nodes === 1 ? startServer(settings) : startCluster(settings, nodes);
 }
 
@@ -77,6 +96,12 @@ const program = new Command('bench')
   .argument('<scenario>', [...Object.keys(SCENARIOS), 'k6'].join(', '))
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
   .option('--url <url>', 'a server that runs already (else one is started here)')
+  .addOption(
+    new Option(
+      '--log-url <url>',
+      'an empty place in a log engine for the server that is started here',
+    ).conflicts('url'),
+  )
   .addOption(
     new Option(
       '--nodes <n>',
