@@ -19,6 +19,8 @@ export const ROW_RECORD_FLAG = {
 export const LEADS_FLAG = {
   /** The store leads the shard from now on; without it, no longer. */
   now: 1,
+  /** The store cannot lead it: the engine that keeps its log cannot be used. Repeated while that lasts. */
+  engineAway: 2,
 } as const;
 
 export const CONVERSATION_FLAG = {

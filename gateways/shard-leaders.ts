@@ -11,6 +11,8 @@ const LEADERS_OWN: ReadonlySet<RecordKind> = new Set([
 const NO_STORE = -1;
 /** Looks, four a second, after which a shard without a leader counts as unavailable: no election takes as long. */
 const LOOKS_MAX = 12;
+/** For so many looks a store's word holds that the log engine is away. It repeats it five times a second. */
+const ENGINE_LOOKS = 4;
 
 export class ShardLeaders {
   /** A single store leads everything, and need not say so. */
@@ -20,6 +22,8 @@ export class ShardLeaders {
   readonly #terms: number[];
   /** How often in a row each shard was seen without a leader. */
   readonly #looks: number[] = [];
+  /** By shard: for how many more looks its log engine counts as away. */
+  readonly #engineLooks = new Map<number, number>();
 
   constructor(shards: number, stores: number) {
     this.#isSingle = stores === 1;
@@ -31,10 +35,24 @@ export class ShardLeaders {
   look(): void {
     for (const [shard, store] of this.#stores.entries())
       this.#looks[shard] = store === NO_STORE ? (this.#looks[shard] ?? 0) + 1 : 0;
+    for (const [shard, looks] of this.#engineLooks)
+      if (looks > 1) this.#engineLooks.set(shard, looks - 1);
+      else this.#engineLooks.delete(shard);
+  }
+
+  /** A store cannot use the engine that keeps the shard's log. That counts only while no other leads it. */
+  engineAway(shard: number): void {
+    if (this.#isSingle || this.of(shard) === NO_STORE) this.#engineLooks.set(shard, ENGINE_LOOKS);
+  }
+
+  /** Of some shard. */
+  get isEngineAway(): boolean {
+    return this.#engineLooks.size > 0;
   }
 
   /** Most stores with the shard may be away: what is asked of it now would wait in vain. */
   isUnavailable(shard: number): boolean {
+    if (this.isEngineAway && this.#engineLooks.has(shard)) return true;
     return (this.#looks[shard] ?? 0) >= LOOKS_MAX;
   }
 
@@ -45,6 +63,7 @@ export class ShardLeaders {
 
   /** The store leads the shard in this term; 0 = a store of an older version does not say which. */
   leads(shard: number, store: number, term: number): boolean {
+    this.#engineLooks.delete(shard);
     if (this.#isSingle || (term > 0 && term < (this.#terms[shard] ?? 0))) return false;
     this.#stores[shard] = store;
     this.#terms[shard] = term;

@@ -20,8 +20,10 @@ export function laneOf(command: Uint8Array): Uint8Array {
   return command.subarray(COMMAND_AT.key, COMMAND_AT.key + 32);
 }
 
-export function unavailable(): ParleyError {
-  const why = 'no store leads this shard: too few nodes are there';
+export function unavailable({ isEngineAway }: { readonly isEngineAway: boolean }): ParleyError {
+  const why = isEngineAway
+    ? 'the engine that keeps the log cannot be used'
+    : 'no store leads this shard: too few nodes are there';
   return new ParleyError('SHARD_UNAVAILABLE', why, {}, { retryAfterMs: 1000 });
 }
 

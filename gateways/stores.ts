@@ -178,6 +178,10 @@ export class Stores implements Metered {
     return this.#links.some(({ isUp }) => isUp);
   }
 
+  get isEngineAway(): boolean {
+    return this.#leaders.isEngineAway;
+  }
+
   get count(): number {
     return this.#links.length;
   }
@@ -323,7 +327,7 @@ export class Stores implements Metered {
 
   #refusal(shard: number): ParleyError | undefined {
     if (this.#isStopped) return new ParleyError('DRAINING', 'the server is stopping');
-    if (this.#leaders.isUnavailable(shard)) return unavailable();
+    if (this.#leaders.isUnavailable(shard)) return unavailable(this);
     if (this.#linkOf(shard)?.isWritable === false)
       return overloaded('the store takes no more for now');
     return this.#pending.size >= PENDING_MAX
@@ -359,10 +363,8 @@ export class Stores implements Metered {
 
   #record(at: number, slab: Slab): void {
     const kind = kindAt(slab, at) as RecordKind;
-    if (kind === RECORD.leads) {
-      const isLeading = (flagsAt(slab, at) & LEADS_FLAG.now) !== 0;
-      return this.#leads(shardAt(slab, at), positionAt(slab, at), isLeading);
-    }
+    if (kind === RECORD.leads)
+      return this.#leads(shardAt(slab, at), positionAt(slab, at), flagsAt(slab, at));
     if (this.#leaders.isLate(this.#speaking, kind, at, slab)) return;
     if (kind > RECORD.error) return this.#options.pushed(kind, at, slab);
     const pending = this.#pending.get(requestAt(slab, at));
@@ -439,7 +441,7 @@ export class Stores implements Metered {
     this.#leaders.look();
     for (const pending of this.#pending.values()) {
       const isInVain = pending.attempts === 0 && this.#leaders.isUnavailable(pending.shard);
-      if (isInVain) this.#fail(pending, unavailable());
+      if (isInVain) this.#fail(pending, unavailable(this));
       else if (pending.deadlineMs <= nowMs) this.#fail(pending, this.#overdue(pending));
     }
   }
@@ -476,8 +478,9 @@ export class Stores implements Metered {
   }
 
   /** The store that speaks leads this shard from now on, or no longer. */
-  #leads(shard: number, term: number, isLeading: boolean): void {
-    if (!isLeading) return this.#leaders.ceased(shard, this.#speaking);
+  #leads(shard: number, term: number, flags: number): void {
+    if (flags === LEADS_FLAG.engineAway) return this.#leaders.engineAway(shard);
+    if ((flags & LEADS_FLAG.now) === 0) return this.#leaders.ceased(shard, this.#speaking);
     if (!this.#leaders.leads(shard, this.#speaking, term)) return;
     this.#isHeld[shard] = 0;
     this.#rounds[shard]! += 1;

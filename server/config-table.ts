@@ -9,7 +9,9 @@ import { PORT, choice, integer, live, path, site, text, type EntryOf } from './c
 import { BACKUP_SETTINGS, type BackupConfig } from './backup/backup-settings.ts';
 import { BOT_SETTINGS, type BotConfig } from './bot-settings.ts';
 import { CONNECTION_SETTINGS, type ConnectionConfig } from './connection-settings.ts';
+import { LOG_SETTINGS, type LogConfig } from './log-settings.ts';
 import { MEDIA_SETTINGS, type MediaConfig } from './media/media-settings.ts';
+import { SNAPSHOT_SETTINGS, type SnapshotConfig } from './snapshots/snapshot-settings.ts';
 import { EVENT_SETTINGS, type EventConfig } from './event-settings.ts';
 import { PUSH_SETTINGS, type PushConfig } from './push-settings.ts';
 import type { Secret } from './secret.ts';
@@ -26,6 +28,8 @@ export interface Config
   extends ConnectionConfig,
     EventConfig,
     MediaConfig,
+    LogConfig,
+    SnapshotConfig,
     PushConfig,
     BotConfig,
     SignInConfig,
@@ -400,6 +404,8 @@ export const CONFIG_TABLE: ConfigTable = {
     ),
   ),
   ...MEDIA_SETTINGS,
+  ...LOG_SETTINGS,
+  ...SNAPSHOT_SETTINGS,
   signup: live(
     choice(
       ['open', 'invite', 'closed'],

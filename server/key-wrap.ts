@@ -18,9 +18,15 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const HEAD_BYTES = 1 + NONCE_BYTES;
 
-/** `secret`: 32 bytes of the key file. Random nonces are safe: a cluster seals a handful of keys. */
-export function secretWrap(secret: Uint8Array): SecretWrap {
-  const key = Buffer.from(hkdfSync('sha256', secret, '', 'parley.identity.wrap.v1', 32));
+/**
+ * `secret`: 32 bytes of the key file; each `use` has a key of its own. Random nonces are safe for 2^32 texts a key (NIST
+ * SP 800-38D, 8.3): a cluster seals a handful of keys, and snapshots in parts of megabytes.
+ */
+export function secretWrap(
+  secret: Uint8Array,
+  use: 'identity' | 'snapshots' = 'identity',
+): SecretWrap {
+  const key = Buffer.from(hkdfSync('sha256', secret, '', `parley.${use}.wrap.v1`, 32));
   return {
     wrap: (bytes) => {
       const nonce = randomBytes(NONCE_BYTES);

@@ -45,6 +45,7 @@ export function storeOptions({
     node: config.nodeId,
     nodes: brokerNodes(config).toSorted((a, b) => a - b),
     isJoining,
+    logUrl: config.logUrl.reveal(),
     directory: join(config.dataDir, 'store-0'),
     keyFile,
     logLevel: config.logLevel,

@@ -26,6 +26,7 @@ import { pushCommand } from './operator/push-commands.ts';
 import { recoverCommand } from './operator/recover-command.ts';
 import { sessionCommand } from './operator/session-commands.ts';
 import { settingsCommand } from './operator/settings-commands.ts';
+import { logCommand } from './operator/log-commands.ts';
 import { shardCommand } from './operator/shard-commands.ts';
 import { statusCommand } from './operator/status-command.ts';
 import { tokenCommand } from './operator/token-commands.ts';
@@ -94,6 +95,7 @@ async function main(): Promise<void> {
     nodeCommand(),
     joinCommand(),
     shardCommand(),
+    logCommand(),
     settingsCommand(),
     backupCommand(),
     restoreCommand(),

@@ -161,7 +161,9 @@ export type TransitionCause =
   /** A leader's own disk has not answered for an election timeout. */
   | 'disk-stalled'
   /** A leader is no voter of the shard any more. */
-  | 'removed';
+  | 'removed'
+  /** The engine that keeps the log shows a claim, or cannot be reached; or the log has come back from it. */
+  | 'engine';
 
 /** What a replica became: the core logs nothing itself. */
 export interface Transition {

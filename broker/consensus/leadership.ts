@@ -24,6 +24,7 @@ import type {
   ReadIndexResult,
 } from './contract.ts';
 import { FollowerProgress } from './follower-progress.ts';
+import { isEngineTerm } from './keeper.ts';
 import type {
   AppendRejection,
   AppendReply,
@@ -187,6 +188,12 @@ export class Leadership {
     return index;
   }
 
+  /** Appends an entry that names the log's keeper. */
+  nameKeeper(payload: Uint8Array): void {
+    this.#append('claim', payload);
+    this.#broadcast();
+  }
+
   unreachable(id: ReplicaId): void {
     const follower = this.#followers.get(id);
     if (follower?.state === 'replicate') follower.probe();
@@ -255,23 +262,24 @@ export class Leadership {
    * entries or heartbeat: a message of its own, and its answer, would double those of a single send.
    */
   #advanceCommit(): void {
+    if (isEngineTerm(this.#term)) return;
     const held = quorumValue(this.#log.configuration, (id) =>
       id === this.#id ? this.#log.persisted : (this.#followers.get(id)?.match ?? 0),
     ) as Index;
     invariant(held <= this.#log.last, 'replication.quorum-within-log', () => ({ held }));
     if (held <= this.#log.commit || this.#log.termAt(held) !== this.#term) return;
     invariant(held >= this.#claimIndex, 'replication.claim-commits-first', () => ({ held }));
-    this.#log.commitTo(held);
+    this.#log.commitTo(Math.min(held, this.#log.keepers.endOf(this.#term)) as Index);
   }
 
-  /** True if a quorum was heard since the last call. */
+  /** True if a quorum was heard since the last call, or an engine decides in its place. */
   #checkQuorum(): boolean {
     const isHeard = isQuorum(
       this.#log.configuration,
       (id) => id === this.#id || this.#followers.get(id)?.isActive === true,
     );
     for (const follower of this.#followers.values()) follower.checked();
-    return isHeard;
+    return isHeard || isEngineTerm(this.#term);
   }
 
   /** Lets the transferee stand for election as soon as it lacks nothing. */

@@ -33,11 +33,23 @@ export interface Configuration {
   readonly learners: readonly ReplicaId[];
 }
 
+/** Who keeps a shard's log (keeper.ts). */
+export interface Keeper {
+  /** Even: the shard's own replicas. Odd: an engine. */
+  readonly era: number;
+  /** Of the engine, with its password. */
+  readonly url: string;
+  /** All that the engine's records up to this position hold lies before the entry that says so. */
+  readonly position: number;
+}
+
 /** Names the state as of an index: it contains every entry through that one. */
 export interface SnapshotDescriptor {
   readonly index: Index;
   readonly term: Term;
   readonly configuration: Configuration;
+  /** Absent = the log has never moved. */
+  readonly keeper?: Keeper;
 }
 
 /**
@@ -143,3 +155,7 @@ export type Message =
 export type Ballot =
   | Pick<VoteRequest, 'kind' | 'term' | 'isTransfer'>
   | Pick<PreVoteRequest, 'kind' | 'term'>;
+
+export function isFromLeader({ kind }: Message): boolean {
+  return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot';
+}

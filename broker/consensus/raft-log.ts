@@ -10,6 +10,7 @@ import { invariant } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import { ConfigurationHistory, isVoter } from './configuration.ts';
 import type { LogPlace, RestoredReplica } from './contract.ts';
+import { KeeperHistory } from './keeper.ts';
 import type { Configuration, Entry, SnapshotDescriptor } from './message.ts';
 
 /** What the disk has to do next. */
@@ -27,6 +28,7 @@ export class RaftLog {
   #base: Index;
   #baseTerm: Term;
   #configurations: ConfigurationHistory;
+  #keepers: KeeperHistory;
   /** Highest index that was given to the disk. */
   #written: Index;
   #persisted: Index;
@@ -44,6 +46,7 @@ export class RaftLog {
     this.#base = snapshot.index;
     this.#baseTerm = snapshot.term;
     this.#configurations = new ConfigurationHistory(snapshot);
+    this.#keepers = new KeeperHistory(snapshot);
     this.#written = this.last;
     this.#persisted = this.last;
     this.#commit = Math.max(hard.commit, applied, snapshot.index) as Index;
@@ -86,6 +89,9 @@ export class RaftLog {
   }
   get configurationIndex(): Index {
     return this.#configurations.currentIndex;
+  }
+  get keepers(): KeeperHistory {
+    return this.#keepers;
   }
 
   /**
@@ -161,6 +167,12 @@ export class RaftLog {
     this.#entries.push(entry);
     this.#uncommittedBytes += entry.payload.length;
     if (entry.kind === 'config') this.#configurations.append(entry);
+    if (entry.kind === 'claim') this.#keepers.append(entry);
+  }
+
+  /** Drops what is not committed. */
+  dropUncommitted(): void {
+    if (this.last > this.#commit) this.#truncate((this.#commit + 1) as Index);
   }
 
   /**
@@ -255,6 +267,7 @@ export class RaftLog {
     this.#entries = [];
     this.#base = snapshot.index;
     this.#baseTerm = snapshot.term;
+    this.#keepers = new KeeperHistory(snapshot);
     this.#configurations = new ConfigurationHistory(snapshot);
     this.#written = snapshot.index;
     this.#commit = snapshot.index;
@@ -274,6 +287,7 @@ export class RaftLog {
     invariant(term !== undefined, 'log.compacts-within-log', { index });
     this.#entries = this.#entries.slice(index - this.#base);
     this.#configurations.compact(index);
+    this.#keepers.compact(index);
     this.#base = index;
     this.#baseTerm = term;
   }
@@ -295,6 +309,7 @@ export class RaftLog {
       this.#uncommittedBytes -= this.entry(at).payload.length;
     this.#entries.length = from - this.#base - 1;
     this.#configurations.truncateFrom(from);
+    this.#keepers.truncateFrom(from);
     if (from > this.#written) return;
     // The disk was given entries that are replaced now: its answers to older writes prove nothing.
     this.#written = (from - 1) as Index;
@@ -310,6 +325,7 @@ export class RaftLog {
       invariant(entry.term >= previousTerm, 'log.restored-terms-rise', { index: entry.index });
       previousTerm = entry.term;
       if (entry.kind === 'config') this.#configurations.append(entry);
+      if (entry.kind === 'claim') this.#keepers.append(entry);
       if (entry.index > this.#commit) this.#uncommittedBytes += entry.payload.length;
     }
     invariant(previousTerm <= term, 'log.restored-within-term', { term, last: previousTerm });

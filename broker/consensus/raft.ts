@@ -6,36 +6,17 @@
 import { invariant, unreachable } from '../../core/invariant.ts';
 import type { Index, ReplicaId, Term } from '../../core/ids.ts';
 import { votersOf } from './configuration.ts';
-import type {
-  ConfigurationTarget,
-  Effects,
-  PersistToken,
-  ProposeConfResult,
-  ProposeResult,
-  RaftCore,
-  RaftOptions,
-  RaftSettings,
-  ReadIndexResult,
-  Role,
-  Status,
-  Transition,
-  TransitionCause,
-} from './contract.ts';
+import type { ConfigurationTarget, Effects, PersistToken, Role, Status } from './contract.ts';
+import type { ProposeConfResult, ProposeResult, ReadIndexResult } from './contract.ts';
+import type { RaftCore, RaftOptions, RaftSettings } from './contract.ts';
+import type { Transition, TransitionCause } from './contract.ts';
 import { DiskHealth } from './disk-health.ts';
 import { Election, mayGrant } from './election.ts';
 import { receiveAppend, receiveHeartbeat, receiveSnapshot } from './follower.ts';
 import { Leadership } from './leadership.ts';
-import type {
-  Ballot,
-  Configuration,
-  Entry,
-  HardState,
-  Message,
-  PreVoteReply,
-  PreVoteRequest,
-  VoteReply,
-  VoteRequest,
-} from './message.ts';
+import type { Ballot, Configuration, Entry, HardState, Message } from './message.ts';
+import type { PreVoteReply, PreVoteRequest, VoteReply, VoteRequest } from './message.ts';
+import { isFromLeader } from './message.ts';
 import { OutgoingMessages } from './outgoing-messages.ts';
 import { RaftLog } from './raft-log.ts';
 import type { PendingRead } from './read-index.ts';
@@ -186,6 +167,23 @@ export class Raft implements RaftCore {
       transferee: this.#leadership?.transferee ?? NO_ID,
       followers: this.#leadership?.statuses() ?? [],
     };
+  }
+
+  // ---- for a log that an engine keeps (chain.ts)
+
+  get log(): RaftLog {
+    return this.#log;
+  }
+  get leadership(): Leadership | undefined {
+    return this.#leadership;
+  }
+
+  /** No election decided this: the replica leads the term, or follows in it whoever speaks. */
+  decided(term: Term, role: 'leader' | 'follower'): void {
+    if (role === 'follower') return this.#becomeFollower(term, NO_ID, 'engine');
+    this.#enter({ role: 'candidate', term, leader: NO_ID, cause: 'engine', from: NO_ID });
+    this.#vote = this.id;
+    this.#becomeLeader();
   }
 
   // ---- effects
@@ -344,6 +342,7 @@ export class Raft implements RaftCore {
 
   #mayCampaign(): boolean {
     if (this.#isSuspect || !this.#log.mayBeLedBy(this.id)) return false;
+    if (!this.#log.keepers.mayElect(this.#term, this.#log.commit)) return false;
     return !this.#disk.isStalled || this.#isSoleVoter();
   }
 
@@ -492,8 +491,4 @@ export class Raft implements RaftCore {
   #notLeader(): { ok: false; why: 'not_leader'; leader: ReplicaId } {
     return { ok: false, why: 'not_leader', leader: this.#leader };
   }
-}
-
-function isFromLeader({ kind }: Message): boolean {
-  return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot';
 }

@@ -20,6 +20,8 @@ import { shardKey } from '../../storage-engine/keys.ts';
 import { FrameWriter } from '../../storage-engine/wal/frame.ts';
 import { ConfigurationHistory, encodeConfiguration, votersOf } from '../consensus/configuration.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
+import { KeeperHistory, OWN_REPLICAS, encodeKeeper } from '../consensus/keeper.ts';
+import { eraOf, firstTermOf, isEngineEra } from '../consensus/keeper.ts';
 import type { Entry } from '../consensus/message.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { settingsCommand, type ShardSettings } from '../placement/shard-settings.ts';
@@ -99,10 +101,11 @@ interface ShardEnd {
 /** Puts the entries into the frame. Returns the index of the last. */
 function begin(
   frame: FrameWriter,
-  { shard, restored, stampMs }: ShardEnd,
+  { shard, restored: found, stampMs }: ShardEnd,
   { replica, epoch }: NewEpochParts,
   settings: readonly (ShardSettings | undefined)[],
 ): Index {
+  const restored = offEngine(frame, shard, found);
   const last = restored.entries.at(-1)?.index ?? restored.snapshot.index;
   // Later than every term in which another replica may have led.
   const term = (restored.hard.term + 1) as Term;
@@ -124,6 +127,32 @@ function begin(
   const hard = { term, vote: replica, commit: restored.hard.commit };
   packEffects(shard, { ...NOTHING, hard, append }, frame);
   return (last + append.length) as Index;
+}
+
+/**
+ * A log that has ever moved begins a new era with its own replica. The engine's chain belongs to the epoch before,
+ * which may still be alive: this may be a copy of a backup.
+ */
+function offEngine(frame: FrameWriter, shard: number, restored: RestoredReplica): RestoredReplica {
+  const { snapshot, hard } = restored;
+  const keepers = new KeeperHistory(snapshot);
+  const entries: Entry[] = [];
+  for (const entry of restored.entries) {
+    // What stands behind a move in the era before was never to commit.
+    if (eraOf(entry.term) < keepers.current.era) break;
+    entries.push(entry);
+    if (entry.kind === 'claim') keepers.append(entry);
+  }
+  const newest = Math.max(keepers.current.era, eraOf(hard.term));
+  if (newest === 0) return restored;
+  const era = newest + (isEngineEra(newest) ? 1 : 2);
+  const last = entries.at(-1) ?? snapshot;
+  const [term, index] = [firstTermOf(era), (last.index + 1) as Index];
+  const payload = encodeKeeper({ ...OWN_REPLICAS, era });
+  const back: Entry = { term, index, kind: 'claim', payload };
+  const truncateTo = entries.length < restored.entries.length ? last : undefined;
+  packEffects(shard, { ...NOTHING, hard: undefined, truncateTo, append: [back] }, frame);
+  return { ...restored, entries: [...entries, back], hard: { ...hard, term, commit: index } };
 }
 
 const NOTHING = {

@@ -4,6 +4,7 @@ import type { Residency } from './commands/residency.ts';
 import type { StoreBudget } from './commands/store-budget.ts';
 import type { Flusher } from './flush/flusher.ts';
 import type { Gateways } from './links/gateways.ts';
+import type { EngineLines } from './log/engine-lines.ts';
 import type { PeerCounts } from './peers/peers.ts';
 import type { ShardReport, StoreReport } from './peers/store-report.ts';
 import type { BlockCache } from './rows/block-cache.ts';
@@ -22,6 +23,7 @@ interface CountedStore {
   readonly units: readonly ShardUnit[];
   readonly gateways: Gateways;
   readonly peerCounts: PeerCounts;
+  readonly engines: EngineLines;
   report(): StoreReport;
 }
 
@@ -80,6 +82,8 @@ export function storeMetrics(store: CountedStore): readonly MetricSample[] {
       sum(units, (u) => u.heads.size),
     ),
     ...peerMetrics(store.peerCounts),
+    ...engineMetrics(store.engines, shards),
+    ...snapshotMetrics(store.peerCounts),
     ...followerLag(shards),
     gauge(
       'shards_held',
@@ -127,6 +131,31 @@ function peerMetrics(counts: PeerCounts): MetricSample[] {
       'Times that this replica and another had done different things with the same entries.',
       differences,
     ),
+  ];
+}
+
+function engineMetrics({ counts }: EngineLines, shards: readonly ShardReport[]): MetricSample[] {
+  const on = shards.filter(({ engineState }) => engineState !== 'own');
+  return [
+    gauge('shards_on_engine', 'Shards here whose log an engine keeps.', on.length),
+    gauge(
+      'shards_engine_troubled',
+      'Of those, the shards for which the engine cannot be used.',
+      sum(on, ({ engineState }) => +(engineState !== 'well')),
+    ),
+    counter('engine_appends_total', 'Writes that the log engine acknowledged.', counts.appends),
+    counter('engine_append_ms_total', 'Time that those took, ms.', counts.appendMs),
+    counter('engine_bytes_total', 'Bytes of their records.', counts.bytes),
+    counter('engine_failures_total', 'Calls of the log engine that failed.', counts.failures),
+  ];
+}
+
+function snapshotMetrics({ snapshots }: PeerCounts): MetricSample[] {
+  const { written = 0, taken = 0, failing = 0 } = snapshots ?? {};
+  return [
+    counter('snapshots_written_total', 'Snapshots of shards written to media storage.', written),
+    counter('snapshots_taken_total', 'Shards that came out of their snapshots.', taken),
+    gauge('snapshots_failing', 'Shards led here whose snapshots are not kept up.', failing),
   ];
 }
 

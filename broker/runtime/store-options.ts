@@ -15,6 +15,8 @@ import type { ConversationMachine } from '../conversation/contract.ts';
 import type { RenderConversation } from '../fanout/planner.ts';
 import type { ShardSettings } from '../placement/shard-settings.ts';
 import type { QueryHandler, StoreReads } from './contract.ts';
+import type { EngineOptions } from './log/engine-lines.ts';
+import type { RaftShardLogOptions } from './log/raft-shard-log.ts';
 import type { ShardLog } from './log/shard-log.ts';
 import type { PeerLinksOptions } from './peers/peer-links.ts';
 
@@ -89,6 +91,8 @@ export interface StoreOptions {
   readonly isJoining: boolean;
   /** What the log of a new shard begins with. */
   readonly settings: ShardSettings;
+  /** Absent = no log of this store can be on an engine. */
+  readonly engines?: EngineOptions | undefined;
   /** Wraps the log of each shard. The simulator puts faulty logs in its place. */
   readonly shardLog?: (log: ShardLog) => ShardLog;
   /** Makes the chunks that commands are kept in. */
@@ -103,4 +107,23 @@ export interface StoreOptions {
   readonly restart: () => void;
   /** The WAL or the state store has failed: the process must end. Called once. */
   readonly fatal: (error: Error) => void;
+}
+
+/** What the logs of all shards of a store have in common. */
+export function logSettings({
+  limits,
+  random,
+  replica,
+}: StoreOptions): Pick<
+  RaftShardLogOptions,
+  'id' | 'random' | 'electionTicks' | 'heartbeatTicks' | 'uncommittedBytesMax' | 'keptBytes'
+> {
+  return {
+    id: replica,
+    random: () => random.unit(),
+    electionTicks: limits.electionTicks,
+    heartbeatTicks: limits.heartbeatTicks,
+    uncommittedBytesMax: limits.uncommittedShardBytesMax,
+    keptBytes: limits.keptLogBytes,
+  };
 }

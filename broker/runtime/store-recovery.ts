@@ -9,6 +9,7 @@ import type { ShardRemains, StateStore, WalRecovery } from '../../storage-engine
 import { headerKey, readShardKey, shardKey, shardRange } from '../../storage-engine/keys.ts';
 import { decodeSparse } from '../../storage-engine/sparse.ts';
 import type { RestoredReplica } from '../consensus/contract.ts';
+import { isEngineTerm } from '../consensus/keeper.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import type { Places } from '../placement/replica-places.ts';
 import { settingsKey } from '../placement/shard-settings.ts';
@@ -153,9 +154,17 @@ export function restoredShard(
   shard: number,
   found: FoundShard,
   recovery: WalRecovery,
+  /** New shards begin on this engine. */
+  engineUrl?: string,
 ): RestoredReplica {
   const restored = restoreReplica(found.applied.at, recovery.shards.get(shard as ShardId));
-  return found.replaced?.index === 0 ? { ...restored, isSuspect: true } : restored;
+  if (found.replaced?.index === 0) return { ...restored, isSuspect: true };
+  const { snapshot, entries, hard } = restored;
+  const firstTerm = entries[0]?.term ?? hard.term;
+  const beginsOnEngine = firstTerm === 0 ? engineUrl !== undefined : isEngineTerm(firstTerm);
+  if (snapshot.index > 0 || !beginsOnEngine) return restored;
+  const keeper = { era: 1, url: engineUrl ?? '', position: 0 };
+  return { ...restored, snapshot: { ...snapshot, keeper } };
 }
 
 /**

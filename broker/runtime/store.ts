@@ -8,6 +8,7 @@ import type { Metered, MetricSample } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import type { Wal } from '../../storage-engine/contract.ts';
 import type { AccountMachine } from '../account/contract.ts';
+import type { RestoredReplica } from '../consensus/contract.ts';
 import type { ConversationMachine } from '../conversation/contract.ts';
 import { Planner } from '../fanout/planner.ts';
 import { placeShards, type Places } from '../placement/replica-places.ts';
@@ -28,6 +29,7 @@ import { DeliveryWaits } from './journal/delivery-waits.ts';
 import { refillHeads, resumeCourier } from './journal/journal-walk.ts';
 import { Gateways } from './links/gateways.ts';
 import { GroupCounts } from './links/group-counts.ts';
+import { EngineLines } from './log/engine-lines.ts';
 import { StampClock } from './log/stamp-clock.ts';
 import { TransitionLog } from './log/transition-log.ts';
 import { Peers, type PeerCounts } from './peers/peers.ts';
@@ -38,26 +40,13 @@ import { HotTail } from './rows/hot-tail.ts';
 import { ShardUnit, type StoreParts } from './shard/shard-unit.ts';
 import { OldMessages } from './trims/old-messages.ts';
 import { Trimmer } from './trims/trimmer.ts';
+import { CLOSE_MS, DRAIN_MS, FLUSH_AT_STOP_MS, POLL_MS, PROGRESS_MS } from './store-bounds.ts';
+import { COUNTS_EVERY_PROGRESS, TASKS_MAX, UNFLUSHED_TIMES_MAX } from './store-bounds.ts';
 import { StoreLoop } from './store-loop.ts';
 import { storeMetrics } from './store-metrics.ts';
-import type { StoreOptions } from './store-options.ts';
+import { logSettings, type StoreOptions } from './store-options.ts';
 import { LocalStoreReads } from './store-reads.ts';
 import { loadSettings, recoverShards, restoredShard, type FoundShard } from './store-recovery.ts';
-
-/** Background tasks of a store at once: loads, reads for commands, flushes, walks of the journal. */
-const TASKS_MAX = 4096;
-/** Sends are refused when this many times `flushBytesMax` waits for flushes. */
-const UNFLUSHED_TIMES_MAX = 2;
-/** How often gateways are told through which index everything was sent. */
-const PROGRESS_MS = 200;
-const COUNTS_EVERY_PROGRESS = 5;
-/** How long a stop waits for what is under way. */
-const DRAIN_MS = 5000;
-/** Then this long for flushing. The rest is in the log, and a server must have ended within 10 s. */
-const FLUSH_AT_STOP_MS = 3000;
-/** Then this long for the state store to close. Everything that matters is durable by then. */
-const CLOSE_MS = 1000;
-const POLL_MS = 5;
 
 export class Store implements Metered {
   readonly options: StoreOptions;
@@ -67,6 +56,7 @@ export class Store implements Metered {
   readonly hotTail: HotTail;
   readonly cache: BlockCache;
   readonly gateways: Gateways;
+  readonly engines: EngineLines;
   readonly #tasks: Tasks;
   readonly #stamps: StampClock;
   readonly #places: readonly Places[];
@@ -124,6 +114,14 @@ export class Store implements Metered {
         this.#peers.isDiskLow = isLow;
         log.warn(isLow ? 'the disk is nearly full: sends are refused' : 'the disk has room again');
       },
+    });
+    this.engines = new EngineLines({
+      options,
+      logs: () => this.#units.map((unit) => unit.log),
+      hearsMost: () => this.#peers.hearsMost,
+      isBehind: () => this.budget.isBehind,
+      arm: this.loop.arm,
+      fatal: (error) => this.#fatal('engine', error),
     });
     this.gateways = new Gateways({
       map: this.map,
@@ -185,7 +183,7 @@ export class Store implements Metered {
         machine: machines[number] as (typeof machines)[number],
         accounts: accounts[number] as (typeof accounts)[number],
         floor: shard.applied.at.index,
-        raft: { ...this.#raft(), restored: restoredShard(number, shard, recovery) },
+        raft: this.#raft(restoredShard(number, shard, recovery, this.options.engines?.url)),
       });
       unit.courier.restore(shard);
       return unit;
@@ -285,6 +283,7 @@ export class Store implements Metered {
     this.gateways.close();
     this.#peers.stop();
     this.loop.stop();
+    const engines = this.engines.stop();
     try {
       if (!this.#isFatal && !this.loop.isInFlight) {
         const flushed = this.#flusher?.stop(clock.monotonicMs() + FLUSH_AT_STOP_MS);
@@ -293,6 +292,7 @@ export class Store implements Metered {
       }
     } finally {
       await atMost(this.options, CLOSE_MS, { what: 'state store', work: storage.state.close() });
+      await atMost(this.options, CLOSE_MS, { what: 'log engine', work: engines });
     }
     if (this.#failure !== undefined) throw this.#failure;
   }
@@ -421,21 +421,18 @@ export class Store implements Metered {
       settings,
       stamps: this.#stamps,
       budget,
+      engines: this.engines,
     });
     const old = new OldMessages({ limits, state, reads: this.#reads });
     this.#trimmer = new Trimmer({ ...parts, units, state, clock, old });
     this.#progress = timers.every(PROGRESS_MS, () => this.#tellProgress());
   }
 
-  #raft(): Omit<ConstructorParameters<typeof ShardUnit>[0]['raft'], 'restored'> {
-    const { limits, random, replica } = this.options;
+  #raft(restored: RestoredReplica): ConstructorParameters<typeof ShardUnit>[0]['raft'] {
     return {
-      id: replica,
-      random: () => random.unit(),
-      electionTicks: limits.electionTicks,
-      heartbeatTicks: limits.heartbeatTicks,
-      uncommittedBytesMax: limits.uncommittedShardBytesMax,
-      keptBytes: limits.keptLogBytes,
+      ...logSettings(this.options),
+      restored,
+      engines: this.engines,
       send: (shard, messages) => this.#peers.send(shard, messages),
       sendState: (shard, to) => this.#peers.sendState(shard, to),
       became: this.#transitions.became,

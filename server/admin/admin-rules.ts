@@ -62,6 +62,10 @@ const RULES: Rules = {
   drainNode: machine(acts('node')),
   undrainNode: machine(acts('node')),
   transferShard: machine(acts('shard', ['node'])),
+  getLogs: machine(looks()),
+  // The address holds a password.
+  moveLogs: machine(grave()),
+  stepLogMove: machine(grave('', ['check'])),
   // Its code brings the key file.
   addNode: grave('address', ['gateway']),
   removeNode: machine(looks('node')),

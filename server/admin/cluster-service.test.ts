@@ -30,6 +30,8 @@ function service(
     slowMoments: () => Promise.resolve([]),
     drain: () => Promise.resolve(),
     transferShard: () => Promise.resolve(),
+    engineReport: () => Promise.resolve(undefined),
+    stepLogMove: () => Promise.resolve(),
   };
   return new ClusterService({
     config: { ...defaultConfig({ dataDir: '/nowhere' }), clusterNodes, ...more },

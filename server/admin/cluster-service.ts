@@ -8,7 +8,6 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Metered } from '../../core/observe.ts';
 import type { SlowMoment } from '../../core/slow-moments.ts';
-import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { idsOf, joinIds } from '../../gateways/protocol/changes.ts';
 import { loadOf, type GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
@@ -31,6 +30,7 @@ import { answerCall, callsVia, type AdminCalls, type AdminHandlers } from './adm
 import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { REPLICAS_UNSAID, clusterView, type AskedNode } from './cluster-view.ts';
 import { diskOf } from './disk-use.ts';
+import { LogService, type LogsOfOperator } from './log-service.ts';
 import { nodeMethod } from './node-methods.ts';
 import { certificateTroubles, SLOW_WITHIN_MS, troublesOf } from './troubles.ts';
 
@@ -65,8 +65,7 @@ export interface LinksOfOperator {
   refusals(): Promise<ReadonlyMap<number, string>>;
 }
 
-export interface StoreOfOperator {
-  report(): Promise<StoreReport>;
+export interface StoreOfOperator extends LogsOfOperator {
   slowMoments(fromMs: number, throughMs: number): Promise<readonly SlowMoment[]>;
   drain(isDrained: boolean): Promise<void>;
   transferShard(shard: number, node: number): Promise<void>;
@@ -82,11 +81,17 @@ const DOES: Readonly<Record<'broker' | 'gateway', string>> = {
 
 export class ClusterService implements ClusterHandlers {
   readonly #parts: ClusterServiceParts;
+  readonly #logs: LogService;
   #isDrained = false;
   #watch: NodeJS.Timeout | undefined;
 
   constructor(parts: ClusterServiceParts) {
     this.#parts = parts;
+    this.#logs = new LogService({
+      config: parts.config,
+      store: () => this.#store(),
+      callsOf: (node) => this.#callsOf(node),
+    });
   }
 
   get isDrained(): boolean {
@@ -247,6 +252,10 @@ export class ClusterService implements ClusterHandlers {
     return this.#callsOf(leader).transferShard({ shard, node });
   };
 
+  readonly getLogs: ClusterHandlers['getLogs'] = (request) => this.#logs.getLogs(request);
+  readonly moveLogs: ClusterHandlers['moveLogs'] = (request) => this.#logs.moveLogs(request);
+  readonly stepLogMove: ClusterHandlers['stepLogMove'] = (step) => this.#logs.stepLogMove(step);
+
   readonly findDevices: ClusterHandlers['findDevices'] = async ({ users }) => {
     const devices = (await this.#parts.gateway()?.liveDevices(idsOf(users))) ?? [];
     return {
@@ -326,6 +335,7 @@ export class ClusterService implements ClusterHandlers {
     const slow = await inTime(store()?.slowMoments(now - SLOW_WITHIN_MS, now));
     const found = [
       ...troublesOf(workers()?.metrics() ?? [], slow ?? []),
+      ...((await inTime(this.#logs.troubles())) ?? []),
       ...(await certificateTroubles(config, now)),
     ];
     return found.map((trouble) => ({ node: config.nodeId, ...trouble }));
@@ -436,6 +446,9 @@ export function noCluster({ dataDir }: Config): ClusterHandlers & MemberHandlers
     drainNode: refuse,
     undrainNode: refuse,
     transferShard: refuse,
+    getLogs: refuse,
+    moveLogs: refuse,
+    stepLogMove: refuse,
     findDevices: refuse,
     findHops: refuse,
     listTroubles: refuse,

@@ -8,6 +8,8 @@ export const NODE_METHODS: readonly DescMethod[] = [
   AdminService.method.drainNode,
   AdminService.method.undrainNode,
   AdminService.method.transferShard,
+  AdminService.method.getLogs,
+  AdminService.method.stepLogMove,
   AdminService.method.findDevices,
   AdminService.method.listSettings,
   AdminService.method.findHops,

@@ -214,8 +214,7 @@ class GatewayThread implements GatewayCalls {
       origins,
       log: this.#log,
       notReady: () => this.#notReady(),
-      amiss: () =>
-        this.#counts?.isUp === false ? ['Redis is away: this node limits rates by itself'] : [],
+      amiss: () => this.#amiss(),
       metricsPage: () => this.#main.metricsPage(),
       exports: this.#main,
       operators: this.#main,
@@ -329,6 +328,14 @@ class GatewayThread implements GatewayCalls {
     await Promise.all([told, this.#sendSpans?.()]);
     // uWebSockets.js frees closed sockets in later turns; a process that ends before that aborts.
     await new Promise((done) => setTimeout(done, SOCKETS_FREED_MS));
+  }
+
+  /** No reason to send people elsewhere: other nodes would do no better. */
+  #amiss(): readonly string[] {
+    const amiss = [];
+    if (this.#counts?.isUp === false) amiss.push('Redis is away: this node limits rates by itself');
+    if (this.#gateway.stores.isEngineAway) amiss.push('the log engine is away: sends are refused');
+    return amiss;
   }
 
   #notReady(): readonly string[] {

@@ -14,6 +14,7 @@ import type { SlowMoment } from '../../core/slow-moments.ts';
 import { DirectoryMachine } from '../../broker/account/account-machine.ts';
 import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
 import type { ShardSettings } from '../../broker/placement/shard-settings.ts';
+import type { EngineOptions, EngineReport } from '../../broker/runtime/log/engine-lines.ts';
 import type { PeerLane } from '../../broker/runtime/peers/peer-links.ts';
 import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { Store } from '../../broker/runtime/store.ts';
@@ -23,6 +24,7 @@ import { renderConversation } from '../../broker/service/render.ts';
 import type { WalListener, WalRecovery } from '../../storage-engine/contract.ts';
 import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
 import { KEY_DIRECTORY, type DataKey } from '../../storage-engine/key-ring.ts';
+import { recordSeal } from '../../storage-engine/log-engines/record-seal.ts';
 import type { RocksStateStore } from '../../storage-engine/rocks-state-store.ts';
 import { RemoteWal } from '../../storage-engine/wal/remote-wal.ts';
 import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
@@ -31,6 +33,7 @@ import type { WalOptions } from '../../storage-engine/wal/wal-writer.ts';
 import { holdFiles, isSegment } from '../backup/hold-files.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
 import { createLogger, type LogLevel } from '../log.ts';
+import { openLogEngine } from '../open-log-engine.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../real-time.ts';
 import { callsTo, serveCalls, transferred } from '../rpc.ts';
 import { storeFiles } from '../store-storage.ts';
@@ -55,6 +58,8 @@ export interface StoreThreadOptions {
   readonly nodes: readonly number[];
   /** The cluster is older than this store, which has to get its state from the others. */
   readonly isJoining: boolean;
+  /** PARLEY_LOG_URL; '' = not set. */
+  readonly logUrl: string;
   /** Calls to the main thread: PeerDialing. */
   readonly main: MessagePort;
 }
@@ -86,6 +91,10 @@ export interface StoreCalls {
   drain(isDrained: boolean): Promise<void>;
   /** Hands a shard that is led here to the store of another node. */
   transferShard(shard: number, node: number): Promise<void>;
+  /** Undefined = no log of this store is on an engine. */
+  engineReport(): Promise<EngineReport | undefined>;
+  /** Begins the move of the logs that are led here, to that engine or back. A check only opens the engine. */
+  stepLogMove(url: string | undefined, isCheck: boolean): Promise<void>;
   /** Holds all files as they are now in another directory, which shares them. */
   hold(to: string): Promise<void>;
   /**
@@ -149,6 +158,7 @@ class StoreThread implements StoreCalls {
       replica: replicaOf(node),
       nodes: nodes.map(replicaOf),
       isJoining,
+      engines: this.#engines(),
       connectPeer: (replica, lane) => {
         const { port1, port2 } = new MessageChannel();
         this.#main.dialPeer(replica, lane, transferred(port2)).catch(() => port1.close());
@@ -232,6 +242,16 @@ class StoreThread implements StoreCalls {
     await this.#started().transferShard(shard, replicaOf(node));
   }
 
+  async engineReport(): Promise<EngineReport | undefined> {
+    return this.#started().engines.report();
+  }
+
+  async stepLogMove(url: string | undefined, isCheck: boolean): Promise<void> {
+    const { engines } = this.#started();
+    if (!isCheck) await engines.move(url);
+    else if (url !== undefined) await engines.prepare(url);
+  }
+
   async hold(to: string): Promise<void> {
     this.#started();
     const { directory } = this.#options;
@@ -296,6 +316,15 @@ class StoreThread implements StoreCalls {
     } catch (error) {
       this.#fatal('the store cannot start with the state that came', toParleyError(error));
     }
+  }
+
+  #engines(): EngineOptions {
+    const { logUrl, keyFile, settings } = this.#options;
+    return {
+      url: logUrl === '' ? undefined : logUrl,
+      open: openLogEngine,
+      seal: recordSeal(keyFile.secret, settings.clusterId),
+    };
   }
 
   #storage(): StoreStorage {

@@ -12,22 +12,23 @@ const URL_LIKE = /^([a-z][a-z0-9+.-]*):\/\//i;
 /**
  * A directory, `https://KEY:SECRET@host/bucket/folder?region=…`, `s3://KEY:SECRET@host/bucket/folder`, or
  * `s3://bucket/folder` with the key in the variables that Amazon's tools read. `folder` is put behind it: nodes of a
- * cluster have one each.
+ * cluster have one each. `kept` is what errors call the files there.
  */
 export async function placeOf(
   text: string,
   environment: Environment,
   folder = '',
+  kept = 'backups',
 ): Promise<BackupPlace> {
   const given = text.trim();
   if (!URL_LIKE.test(given)) {
     if (!isAbsolute(given)) throw unusable('it is neither an absolute path nor a URL');
-    return new DirectoryPlace(`${given.replace(/(?<=.)\/+$/, '')}${folder && `/${folder}`}`);
+    return new DirectoryPlace(`${given.replace(/(?<=.)\/+$/, '')}${folder && `/${folder}`}`, kept);
   }
   const bucket = bucketIn(given, environment);
   // Large, and few servers have use for it.
   const { S3Place } = await import('./adapters/s3-place.ts');
-  return new S3Place({ ...bucket, folder: [bucket.folder, folder].filter(Boolean).join('/') });
+  return new S3Place({ ...bucket, folder: [bucket.folder, folder].filter(Boolean).join('/') }, kept);
 }
 
 function bucketIn(given: string, environment: Environment): Bucket {

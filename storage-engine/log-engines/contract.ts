@@ -70,3 +70,11 @@ export interface LogEngine {
   trim(shard: number, through: number): Promise<void>;
   close(): Promise<void>;
 }
+
+/** Keeps what records say from the engine and those who run it. */
+export interface RecordSeal {
+  /** Adds less than 1 KiB. */
+  readonly seal: (shard: number, bytes: Uint8Array) => Uint8Array;
+  /** Undefined = damaged, or of another key file, cluster or shard. */
+  readonly open: (shard: number, bytes: Uint8Array) => Uint8Array | undefined;
+}

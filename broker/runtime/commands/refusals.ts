@@ -18,6 +18,7 @@ export type RefusalKind =
   | 'queries'
   | 'draining'
   | 'starting'
+  | 'engineAway'
   | 'stopped'
   | 'notLeader'
   | 'unknown'
@@ -41,6 +42,7 @@ export const REFUSED: Readonly<Record<RefusalKind, Refusal>> = {
   queries: refusal('OVERLOADED', 'the store answers too many questions', OVERLOAD_RETRY_MS),
   draining: refusal('DRAINING', 'the store is stopping'),
   starting: refusal('SHARD_UNAVAILABLE', 'the shard is not ready yet'),
+  engineAway: refusal('SHARD_UNAVAILABLE', 'the engine that keeps the log cannot be used'),
   stopped: refusal('SHARD_UNAVAILABLE', 'the shard has stopped on a fault and needs an operator'),
   notLeader: refusal('NOT_LEADER', 'another replica leads this shard'),
   unknown: refusal('COMMIT_UNKNOWN', 'leadership was lost before the outcome was known'),

@@ -131,6 +131,19 @@ export class Flusher {
     }
   }
 
+  /** Flushes the shard before its time, unless it is held. */
+  async flushNow(shard: number): Promise<void> {
+    while (this.#isRunning) await this.#pause();
+    const flushed = this.#options.shards[shard];
+    if (flushed === undefined || this.#held.has(shard) || this.#isStopped) return;
+    this.#isRunning = true;
+    try {
+      await this.#flush(flushed);
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
   release(shard: number): void {
     this.#held.delete(shard);
   }

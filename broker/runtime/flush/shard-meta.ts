@@ -5,6 +5,7 @@
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
+import { decodeKeeper, encodeKeeper } from '../../consensus/keeper.ts';
 import type { Configuration, SnapshotDescriptor } from '../../consensus/message.ts';
 import type { ShardSettings } from '../../placement/shard-settings.ts';
 
@@ -18,6 +19,8 @@ export const SHARD_PART = {
 } as const;
 
 const VERSION = 1;
+/** Of `applied` once the log has moved: a version that knows no engines must not open such state. */
+const MOVED_VERSION = 2;
 
 export interface AppliedMeta {
   /** The last entry that the stored state contains. */
@@ -27,24 +30,28 @@ export interface AppliedMeta {
 }
 
 export function encodeApplied({ at, stampMs }: AppliedMeta): Uint8Array {
-  const out = new ByteWriter(64).u8(VERSION).u53(at.index).u53(at.term).u53(stampMs);
+  const version = at.keeper === undefined ? VERSION : MOVED_VERSION;
+  const out = new ByteWriter(64).u8(version).u53(at.index).u53(at.term).u53(stampMs);
   const { voters, outgoing, learners } = at.configuration;
   for (const ids of [voters, outgoing, learners]) {
     out.u16(ids.length);
     for (const id of ids) out.u53(id);
   }
+  if (at.keeper !== undefined) out.raw(encodeKeeper(at.keeper));
   return out.finish();
 }
 
 export function decodeApplied(bytes: Uint8Array): AppliedMeta {
-  const input = read(bytes);
+  const hasMoved = bytes[0] === MOVED_VERSION;
+  const input = hasMoved ? new ByteReader(bytes, 1) : read(bytes);
   const index = input.u53() as Index;
   const term = input.u53() as Term;
   const stampMs = input.u53();
   const ids = (): ReplicaId[] =>
     Array.from({ length: input.u16() }, () => input.u53() as ReplicaId);
   const configuration: Configuration = { voters: ids(), outgoing: ids(), learners: ids() };
-  return { at: { index, term, configuration }, stampMs };
+  const at = { index, term, configuration };
+  return { at: hasMoved ? { ...at, keeper: decodeKeeper(input.rest()) } : at, stampMs };
 }
 
 /** Per destination shard: membership changes at or below this index of the source are delivered. */

@@ -86,6 +86,10 @@ export class GatewayLink implements Outlet, Answerer {
     this.out.begin({ kind: RECORD.leads, shard, flags, position }, 0);
   }
 
+  tellEngineAway(shard: number): void {
+    this.out.begin({ kind: RECORD.leads, shard, flags: LEADS_FLAG.engineAway }, 0);
+  }
+
   listen(): void {
     for (let shard = 0; shard < this.#parts.shards; shard++)
       if (this.#parts.leads(shard) > 0) this.tellLeadership(shard);

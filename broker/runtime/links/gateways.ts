@@ -83,12 +83,14 @@ export class Gateways {
 
   /** Tells through which index everything was sent, and where something was missed. */
   tellProgress(): void {
-    for (const { isWritable, feed } of this.links) {
+    for (const link of this.links) {
+      const { isWritable, feed } = link;
       if (!isWritable) continue;
       feed.announce(true);
       // What the leader of a shard has sent is known to that leader alone.
       for (const [shard, unit] of this.#store?.units.entries() ?? [])
         if (unit.shard.isLeading) feed.progress(shard, unit.shard.applied);
+        else if (unit.log.isEngineAway && unit.log.leader === 0) link.tellEngineAway(shard);
     }
   }
 

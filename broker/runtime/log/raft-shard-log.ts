@@ -11,7 +11,6 @@ import type {
   Effects,
   LogPlace,
   PersistToken,
-  RaftCore,
   RestoredReplica,
   Status,
   Transition,
@@ -63,7 +62,7 @@ const KIND: Readonly<Record<'claim' | 'command' | 'config', LoggedKind>> = {
 
 export class RaftShardLog implements ShardLog {
   readonly shard: number;
-  readonly #raft: RaftCore;
+  readonly #raft: Raft;
   readonly #events: ShardLogEvents;
   readonly #send: (shard: number, messages: readonly Message[]) => void;
   readonly #became: (shard: number, transition: Transition) => void;
@@ -107,6 +106,9 @@ export class RaftShardLog implements ShardLog {
     });
   }
 
+  protected get raft(): Raft {
+    return this.#raft;
+  }
   get isReady(): boolean {
     return this.#raft.isReady;
   }
@@ -301,7 +303,11 @@ export class RaftShardLog implements ShardLog {
     if (messages.length === 0) return;
     const sent = messages.filter(({ kind }) => kind !== 'snapshot');
     for (const { kind, to } of messages) if (kind === 'snapshot') this.#sendState(this.shard, to);
-    this.#send(this.shard, sent);
+    this.send(sent);
+  }
+
+  protected send(messages: readonly Message[]): void {
+    this.#send(this.shard, messages);
   }
 
   /** Something waits for a sync, though nothing of it may be a record. */

@@ -1,6 +1,6 @@
 /**
  * The log of a shard as shard.ts sees it: one total order of entries, in which everything acknowledged
- * is durable. RaftShardLog implements it; another engine could take its place.
+ * is durable. RaftShardLog and EngineShardLog implement it, and pass one suite.
  *
  * Rules for every implementation:
  *  - indexes are dense and rise; an entry that was handed out as committed never changes;
@@ -33,6 +33,8 @@ export interface ShardLog {
   readonly isReady: boolean;
   /** Another one owns the shard, as far as is known here. */
   readonly isFollowing: boolean;
+  /** The engine that keeps the log cannot be used. */
+  readonly isEngineAway?: boolean;
   /** Entries up to here may be applied; grows only. */
   readonly committed: number;
 

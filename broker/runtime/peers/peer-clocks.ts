@@ -20,6 +20,7 @@ export const CLOCKS_DIFFER_MS = 500;
 const HEARD_MAX = 5;
 /** A node that is silent for so long has no say. */
 const FRESH_MS = 10_000;
+const THERE_MS = 2500;
 const WARN_MS = 60_000;
 
 interface Heard {
@@ -50,6 +51,14 @@ export class PeerClocks {
   /** Whether that node has ever told its time. */
   knows(replica: ReplicaId): boolean {
     return this.#heard.has(replica);
+  }
+
+  /** Whether most nodes, this one included, have told their time in the last seconds. */
+  get hearsMost(): boolean {
+    const { clock, nodes } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const heard = [...this.#heard.values()].filter(({ atMs }) => nowMs - atMs < THERE_MS);
+    return (heard.length + 1) * 2 > nodes;
   }
 
   /** Judges this clock by what was heard lately. */

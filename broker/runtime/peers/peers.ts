@@ -30,8 +30,10 @@ import type { Flusher } from '../flush/flusher.ts';
 import type { ConfiguredSettings } from '../configured-settings.ts';
 import type { ReplacedMeta } from '../flush/shard-meta.ts';
 import type { DeliveryWaits } from '../journal/delivery-waits.ts';
+import type { EngineLines } from '../log/engine-lines.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
+import { snapshotsOf, type SnapshotCounts, type Snapshots } from '../snapshots/snapshots.ts';
 import type { StoreOptions } from '../store-options.ts';
 import { LeaderBalance, handOver, isWell } from './leaders.ts';
 import { LeaderWishes } from './leader-wishes.ts';
@@ -66,6 +68,7 @@ interface ServedParts {
   readonly settings: ConfiguredSettings;
   readonly stamps: StampClock;
   readonly budget: StoreBudget;
+  readonly engines: EngineLines;
 }
 
 /** For the metrics. */
@@ -80,6 +83,7 @@ export interface PeerCounts {
   /** Spans of the log with which this replica and another did different things. */
   readonly differences: number;
   readonly linksDown: number;
+  readonly snapshots: SnapshotCounts | undefined;
 }
 
 export class Peers {
@@ -90,6 +94,7 @@ export class Peers {
   readonly #members: Members;
   #units: readonly ShardUnit[] = [];
   #transfers: StateTransfers | undefined;
+  #snapshots: Snapshots | undefined;
   #comparison: StateComparison | undefined;
   #waits: DeliveryWaits | undefined;
   #settings: ConfiguredSettings | undefined;
@@ -141,7 +146,7 @@ export class Peers {
   }
 
   /** The parts of this store that others talk to, before it takes part in anything. */
-  serve({ units, flusher, tasks, waits, settings, stamps, budget }: ServedParts): void {
+  serve({ units, flusher, tasks, waits, settings, stamps, budget, engines }: ServedParts): void {
     const { replica, storage, clock, timers, log, restart } = this.#options;
     this.#units = units;
     this.#waits = waits;
@@ -162,6 +167,8 @@ export class Peers {
       sendEntries: (shard, message) => this.#links.send(shard, [message], 'state'),
       restart,
     });
+    const { arrivals } = this.#transfers;
+    this.#snapshots = snapshotsOf(this.#options, { units, flusher, tasks, arrivals, engines });
     this.#comparison = new StateComparison({
       replica,
       units,
@@ -177,6 +184,7 @@ export class Peers {
     this.#isStarted = true;
     this.#startedMs = this.#options.clock.monotonicMs();
     this.#transfers?.arrivals.start(lacking);
+    this.#snapshots?.start();
     this.#aligning = this.#options.timers.every(ALIGN_MS, () => {
       this.#members.look(this.#units);
       this.#compareClocks();
@@ -248,8 +256,16 @@ export class Peers {
   report(): StoreReport {
     const arrivals = this.#transfers?.arrivals;
     const { lacking = 0, silentMs = 0 } = arrivals ?? {};
-    const shards = shardReports(this.#units, (shard) => arrivals?.isAbsent(shard) === true);
+    const shards = shardReports(
+      this.#units,
+      (shard) => arrivals?.isAbsent(shard) === true,
+      (unit) => this.#snapshots?.hasSnapshot(unit) === true,
+    );
     return { shards, lacking, silentMs };
+  }
+
+  get hearsMost(): boolean {
+    return this.#clocks.hearsMost;
   }
 
   get counts(): PeerCounts {
@@ -259,7 +275,8 @@ export class Peers {
     const linksDown = this.#links.down;
     const refusedFrames = this.#refusedFrames;
     const { differences = 0 } = this.#comparison ?? {};
-    return { differences, sentBytes, receivedBytes, underWay, lacking, linksDown, refusedFrames };
+    const states = { differences, sentBytes, receivedBytes, underWay, lacking };
+    return { ...states, linksDown, refusedFrames, snapshots: this.#snapshots?.counts };
   }
 
   /** Others lead the shards of this store before it goes, or the time is over. */
@@ -278,6 +295,7 @@ export class Peers {
     this.#isOver = true;
     this.#aligning?.cancel();
     this.#transfers?.stop();
+    this.#snapshots?.stop();
     this.#links.stop();
     for (const link of [...this.#accepted]) link.close();
   }

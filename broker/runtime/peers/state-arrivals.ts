@@ -83,6 +83,8 @@ export class StateArrivals {
   readonly #arrivals = new Map<number, Arrival>();
   /** Shards whose state is being dropped. */
   readonly #leaving = new Set<number>();
+  /** The shard whose state is coming out of a snapshot. */
+  #filling: number | undefined;
   #asker: Timer | undefined;
   #next: Timer | undefined;
   /** When something came last, or the wait for it began. */
@@ -107,6 +109,11 @@ export class StateArrivals {
   /** The shard has no place here, and no state. */
   isAbsent(shard: number): boolean {
     return this.#lacking.get(shard)?.members.length === 0;
+  }
+  /** The shard waits for its state, and none is on its way. */
+  awaits(shard: number): boolean {
+    const members = this.#lacking.get(shard)?.members ?? [];
+    return members.length > 0 && !this.#arrivals.has(shard) && !this.#leaving.has(shard);
   }
   /** How long nothing has come of what is lacking. */
   get silentMs(): number {
@@ -158,6 +165,29 @@ export class StateArrivals {
     this.#drop(shard);
   }
 
+  /** Takes the state out of a snapshot, in its parts; one shard at a time. After a rejection it is lacking. */
+  async fill(unit: ShardUnit, applied: Uint8Array, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    const { state, units, flusher } = this.#parts;
+    const { shard } = unit.shard;
+    const members = membersOf(decodeApplied(applied).at.configuration);
+    const receiver = new StateReceiver({ state, shard, shards: units.length, written: () => undefined });
+    this.#filling = shard;
+    this.#lacking.set(shard, { members, from: 0 });
+    unit.retire();
+    try {
+      await flusher.hold(shard);
+      await receiver.begin(applied);
+      let number = 0;
+      for await (const part of parts) await receiver.part(++number, part);
+      await receiver.end(number, applied);
+      this.#came(shard);
+    } finally {
+      flusher.release(shard);
+      this.#filling = undefined;
+      this.#heardMs = this.#nowMs;
+    }
+  }
+
   /** A leader speaks to this replica, so it is a member. */
   counted(shard: number, leader: ReplicaId): void {
     if (this.isAbsent(shard) && !this.#leaving.has(shard))
@@ -197,7 +227,7 @@ export class StateArrivals {
     const { shard, peer, transfer, flags, position } = record;
     const payload = record.payload.slice();
     const unit = this.#parts.units[shard];
-    if (unit === undefined || unit.shard.isLeading) return this.#refuse(record);
+    if (unit === undefined || unit.shard.isLeading || shard === this.#filling) return this.#refuse(record);
     if (flags === STATE_FLAG.begin && !this.#begin(unit, record)) return;
     const arrival = this.#arrivals.get(shard);
     if (arrival?.from !== peer || arrival.transfer !== transfer) return this.#refuse(record);
@@ -278,7 +308,7 @@ export class StateArrivals {
   }
 
   #restartIfAllCame(): void {
-    if (this.#whole === 0 || this.#arrivals.size > 0) return;
+    if (this.#whole === 0 || this.#arrivals.size > 0 || this.#filling !== undefined) return;
     if (this.#nowMs - this.#heardMs < (this.lacking > 0 ? NEXT_MS : LAST_MS)) return;
     this.#whole = 0;
     this.#parts.log.info('state came from other nodes: the store starts anew with it');

@@ -1,4 +1,5 @@
 /** What a store can say of its replicas, for the operator's commands and metrics. */
+import type { EngineState } from '../log/engine-shard-log.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 
 export interface FollowerReport {
@@ -18,6 +19,11 @@ export interface ShardReport {
   readonly hasFailed: boolean;
   /** The shard has its places on other nodes. */
   readonly isAbsent: boolean;
+  /** Of its log, as far as that is committed here: even = with its replicas, odd = on an engine. */
+  readonly era: number;
+  readonly engineState: EngineState;
+  /** It is led here, on an engine, and has a snapshot of this era. */
+  readonly hasSnapshot: boolean;
   /** All other members; empty unless the shard is led here. */
   readonly followers: readonly FollowerReport[];
 }
@@ -33,8 +39,10 @@ export interface StoreReport {
 export function shardReports(
   units: readonly ShardUnit[],
   isAbsent: (shard: number) => boolean,
+  hasSnapshot: (unit: ShardUnit) => boolean,
 ): readonly ShardReport[] {
-  return units.map(({ shard, log }) => {
+  return units.map((unit) => {
+    const { shard, log } = unit;
     const { followers, last } = log.status;
     return {
       shard: shard.shard,
@@ -42,6 +50,9 @@ export function shardReports(
       leader: log.leader,
       isAbsent: isAbsent(shard.shard),
       hasFailed: shard.hasFailed,
+      era: log.keeper.era,
+      engineState: log.engineState,
+      hasSnapshot: hasSnapshot(unit),
       followers: followers.map(({ id, match, isActive, state }) => ({
         replica: id,
         behind: Math.max(0, last - match),

@@ -28,7 +28,7 @@ import { decodeJournal } from '../journal/journal.ts';
 import type { UnflushedLog } from '../journal/logged-after.ts';
 import { StoredPart } from '../journal/logged-page.ts';
 import type { GroupCounts } from '../links/group-counts.ts';
-import { RaftShardLog, type RaftShardLogOptions } from '../log/raft-shard-log.ts';
+import { EngineShardLog, type EngineShardLogOptions } from '../log/engine-shard-log.ts';
 import type { ShardLog } from '../log/shard-log.ts';
 import type { StampClock } from '../log/stamp-clock.ts';
 import type { BlockCache } from '../rows/block-cache.ts';
@@ -76,7 +76,7 @@ interface ShardUnitParts {
   readonly accounts: AccountMachine;
   /** The index that the stored state had at start. */
   readonly floor: number;
-  readonly raft: Omit<RaftShardLogOptions, 'shard' | 'events'>;
+  readonly raft: Omit<EngineShardLogOptions, 'shard' | 'events'>;
 }
 
 export class ShardUnit implements FlushedShard {
@@ -91,7 +91,7 @@ export class ShardUnit implements FlushedShard {
   readonly #trimmed: TrimmedRows[] = [];
   readonly courier: Courier;
   readonly effects: ShardEffects;
-  readonly log: RaftShardLog;
+  readonly log: EngineShardLog;
   readonly #journal = new JournalBuilder();
   readonly #stamps: StampClock;
   readonly #hotTail: HotTail;
@@ -134,7 +134,7 @@ export class ShardUnit implements FlushedShard {
     const owner = new Owner(number, store.map);
     const { effects } = this;
     this.shard = new Shard({ ...store, shard: number, machine, accounts, owner, needs, effects });
-    this.log = new RaftShardLog({ ...parts.raft, shard: number, events: this.shard });
+    this.log = new EngineShardLog({ ...parts.raft, shard: number, events: this.shard });
     const { snapshot } = parts.raft.restored;
     this.shard.start(store.shardLog?.(this.log) ?? this.log, snapshot);
   }

@@ -199,7 +199,7 @@ export class Shard implements ShardLogEvents {
 
   #mayNotTake(bytes: Uint8Array): RefusalKind | undefined {
     if (this.isStopped) return 'stopped';
-    if (!this.isServing) return this.log.isFollowing ? 'notLeader' : 'starting';
+    if (!this.isServing) return this.log.isFollowing ? 'notLeader' : this.#whyUnled;
     if (bytes.length > COMMAND_BYTES_MAX) return 'tooLarge';
     if (!this.#parts.owner.owns(commandKey(bytes))) return 'moved';
     return this.#parts.budget.take(this.shard, bytes);
@@ -300,6 +300,10 @@ export class Shard implements ShardLogEvents {
     this.#commands.stop();
     this.#reads.refuseAll(this.#unavailable());
     this.#parts.stopped(this.shard, index, cause);
+  }
+
+  get #whyUnled(): RefusalKind {
+    return this.log.isEngineAway === true ? 'engineAway' : 'starting';
   }
 
   #checkLeading(): void {

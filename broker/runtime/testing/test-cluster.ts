@@ -7,6 +7,7 @@ import type { ReplicaId } from '../../../core/ids.ts';
 import type { Link, LinkEvents } from '../../../core/link.ts';
 import { RECORD, eachRecord, kindAt, type Slab } from '../../../core/record.ts';
 import { MemoryLink } from '../../../core/testing/memory-link.ts';
+import type { VirtualTime } from '../../../core/testing/virtual-time.ts';
 import type { PeerLane } from '../peers/peer-links.ts';
 import { TestNode, type TestNodeOptions } from './test-node.ts';
 
@@ -18,6 +19,8 @@ export class TestCluster {
   readonly away: Set<number> = new Set();
   /** Replicas of the first version that knew several nodes, as far as their Links go. */
   readonly old: Set<number> = new Set();
+  /** Times of other machines, which pass with those of the nodes. */
+  readonly times: VirtualTime[] = [];
   /** Of stores that took state from others. */
   restarts = 0;
   readonly #underWay: (() => void)[] = [];
@@ -122,6 +125,7 @@ export class TestCluster {
   async advance(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       for (const node of this.nodes) await node.time.advance(STEP_MS);
+      for (const time of this.times) await time.advance(STEP_MS);
       this.#deliver();
       for (const [i, node] of this.nodes.entries())
         if (node.wantsRestart) await this.#restart(i + 1);

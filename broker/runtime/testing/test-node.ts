@@ -55,6 +55,8 @@ export interface TestNodeOptions {
   readonly machine?: StoreOptions['machine'];
   readonly log?: StoreOptions['log'];
   readonly render?: StoreOptions['render'];
+  /** Called for each life of the node. */
+  engines?: (node: TestNode) => StoreOptions['engines'];
   /** For tests with real sockets. Without it the node has a time of its own. */
   readonly realTime?: Clock & Timers;
   /** Flushed log that stays on the disk; 1 GiB if absent. */
@@ -252,6 +254,7 @@ export class TestNode {
       replica: (cluster?.replica ?? 1) as ReplicaId,
       isJoining: options.isJoining ?? false,
       nodes: Array.from({ length: cluster?.replicas ?? 1 }, (_, i) => (i + 1) as ReplicaId),
+      engines: options.engines?.(this),
       connectPeer: cluster?.connect ?? noPeers,
       settings: {
         clusterId: new Uint8Array(16).fill(5),

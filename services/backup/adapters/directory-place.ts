@@ -10,12 +10,15 @@ const HALF = '.half';
 
 export class DirectoryPlace implements BackupPlace {
   readonly label: string;
+  readonly #kept: string;
   /** Directories with new names since the last `settle`. */
   readonly #changed = new Set<string>();
   #count = 0;
 
-  constructor(directory: string) {
+  /** `kept`: what errors call the files. */
+  constructor(directory: string, kept = 'backups') {
     this.label = directory;
+    this.#kept = kept;
   }
 
   read(name: string): Promise<Uint8Array | undefined> {
@@ -104,7 +107,7 @@ export class DirectoryPlace implements BackupPlace {
         : `${code}: see that it is mounted and belongs to the server’s account`;
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `the backups in ${this.label} cannot be ${what} (${advice})`,
+      `the ${this.#kept} in ${this.label} cannot be ${what} (${advice})`,
       {},
       { cause },
     );

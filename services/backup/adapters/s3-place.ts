@@ -29,11 +29,14 @@ const TRIES = 5;
 
 export class S3Place implements BackupPlace {
   readonly label: string;
+  readonly #kept: string;
   readonly #client: S3Client;
   readonly #bucket: string;
   readonly #prefix: string;
 
-  constructor(to: Bucket) {
+  /** `kept`: what errors call the files. */
+  constructor(to: Bucket, kept = 'backups') {
+    this.#kept = kept;
     const { endpoint, region, accessKeyId, secretAccessKey, sessionToken, bucket, folder } = to;
     this.#bucket = bucket;
     this.#prefix = folder === '' ? '' : `${folder}/`;
@@ -108,7 +111,7 @@ export class S3Place implements BackupPlace {
     const advice = ADVICE[name] ?? 'see that the store runs and that its address is right';
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `the backups in ${this.label} cannot be ${what} (${code}): ${advice}`,
+      `the ${this.#kept} in ${this.label} cannot be ${what} (${code}): ${advice}`,
       {},
       { cause },
     );

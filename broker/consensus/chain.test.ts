@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { hex } from '../../core/bytes.ts';
+import type { Index, ReplicaId, Term } from '../../core/ids.ts';
+import { decodeRecord, encodeRecord, fitOf, type ChainRecord } from './chain.ts';
+import { decodeKeeper, encodeKeeper, firstTermOf } from './keeper.ts';
+import type { Entry } from './message.ts';
+import { Raft } from './raft.ts';
+import { RAFT_LIMITS } from './contract.ts';
+
+const FIRST = firstTermOf(1) + 1;
+const MOVE = encodeKeeper({ era: 1, url: 'k://h', position: 7 });
+
+function entry(index: number, term: number, payload: Uint8Array = Uint8Array.of(1)): Entry {
+  const kind = payload === MOVE ? 'claim' : 'command';
+  return { index: index as Index, term: term as Term, kind, payload };
+}
+
+function record(after: readonly [number, number], term: number, count = 1): ChainRecord {
+  const previous = { index: after[0] as Index, term: after[1] as Term };
+  const entries = Array.from({ length: count }, (_, i) => entry(after[0] + 1 + i, term));
+  return { previous, term: term as Term, writer: 9, entries };
+}
+
+/** A sole voter whose log has a move at index 2, and then these terms. */
+function replica(terms: readonly number[], commit: number): Raft {
+  const id = 1 as ReplicaId;
+  const configuration = { voters: [id], outgoing: [], learners: [] };
+  const entries = [entry(1, 1), entry(2, 1, MOVE), ...terms.map((term, i) => entry(3 + i, term))];
+  const hard = { term: (terms.at(-1) ?? 1) as Term, vote: id, commit: commit as Index };
+  const snapshot = { index: 0 as Index, term: 0 as Term, configuration };
+  return new Raft({
+    ...{ id, random: () => 0, electionTicks: 10, heartbeatTicks: 2, limits: RAFT_LIMITS },
+    claimPayload: Uint8Array.of(0xc1, 0),
+    restored: { hard, snapshot, entries, applied: 0 as Index, isSuspect: false },
+  });
+}
+
+describe('the chain in an engine', () => {
+  it('is continued by what follows the committed entry, and by nothing else', () => {
+    const { log } = replica([FIRST, FIRST + 1, FIRST + 1], 4);
+    assert.equal(fitOf(record([4, FIRST + 1], FIRST + 1), log), 'continues');
+    assert.equal(fitOf(record([4, FIRST + 1], FIRST + 2), log), 'continues');
+    // A copy, a claim that came too late, and a long record of the owner before.
+    assert.equal(fitOf(record([3, FIRST], FIRST + 1), log), 'ignored');
+    assert.equal(fitOf(record([3, FIRST], FIRST + 2), log), 'ignored');
+    assert.equal(fitOf(record([3, FIRST], FIRST, 5), log), 'ignored');
+    assert.equal(fitOf(record([5, FIRST + 1], FIRST + 1), log), 'gap');
+  });
+
+  it('is continued by a record of which a leader has sent a part', () => {
+    assert.equal(fitOf(record([3, FIRST], FIRST, 3), replica([FIRST, FIRST], 4).log), 'continues');
+  });
+
+  it('shows by its first claim that the move is committed, if it is the move that is here', () => {
+    assert.equal(fitOf(record([2, 1], FIRST), replica([], 1).log), 'continues');
+    assert.equal(fitOf(record([2, 2], FIRST), replica([], 1).log), 'gap');
+  });
+
+  it('begins right behind the move: a leader that is elected meanwhile commits no further', () => {
+    const raft = replica([], 1);
+    raft.campaign();
+    for (let { token } = raft.take(); token !== undefined; { token } = raft.take())
+      raft.persisted(token);
+    assert.deepEqual([raft.role, raft.lastIndex, raft.commitIndex], ['leader', 3, 2]);
+  });
+
+  it('has no elections', () => {
+    const raft = replica([], 2);
+    raft.campaign();
+    assert.equal(raft.role, 'follower');
+  });
+
+  it('keeps its bytes', () => {
+    const claim = record([2, 1], FIRST);
+    assert.equal(
+      hex(encodeRecord(claim)),
+      '010200000000000000010000000000000001ca9a3b00000000090000000000000001000000010100000001',
+    );
+    assert.deepEqual(decodeRecord(encodeRecord(claim)), claim);
+    assert.equal(hex(MOVE), 'c101010000000700000000000000050000006b3a2f2f68');
+    assert.deepEqual(decodeKeeper(MOVE), { era: 1, url: 'k://h', position: 7 });
+  });
+});

@@ -1,0 +1,193 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import type { ReplicaId } from '../../core/ids.ts';
+import { seededRandom } from '../../core/testing/seeded-random.ts';
+import type { StoredRecord } from '../../storage-engine/log-engines/contract.ts';
+import { EngineCluster } from './testing/engine-cluster.ts';
+import { hello } from './testing/talk.ts';
+
+const ON_ENGINE = { beginsOnEngine: true } as const;
+
+function stateOf({ cluster, shard }: EngineCluster, replica: number): string | undefined {
+  return cluster.node(replica).store.units[shard]?.log.engineState;
+}
+
+async function refusalOf(on: EngineCluster, replica: number): Promise<string> {
+  const gateway = on.cluster.node(replica).gateway();
+  const request = gateway.command(hello(on.said + 1));
+  await on.cluster.until(() => gateway.answer(request) !== undefined);
+  const { reason, message } = gateway.refused(request);
+  return `${reason}: ${message}`;
+}
+
+describe('stores whose logs an engine keeps', () => {
+  it('show the engine nothing of what people wrote', async () => {
+    const on = await EngineCluster.started(1, ON_ENGINE);
+    await on.say(3, { text: 'a secret of some length '.repeat(20) });
+    const kept = Buffer.concat(on.logs.shards[on.shard]?.records.map(({ bytes }) => bytes) ?? []);
+    assert.ok(kept.length > 3 * 480);
+    assert.ok(!kept.includes('secret') && !kept.includes('memory://'));
+  });
+
+  it('a single node that lost its disks has everything again', async () => {
+    const on = await EngineCluster.started(1, ON_ENGINE);
+    await on.say(20);
+    const node = on.cluster.node(1);
+    node.wipe();
+    node.options.isJoining = false;
+    on.cluster.kill(1);
+    await on.cluster.revive(1);
+    await on.agree();
+  });
+
+  it('the last of three goes on, also with what only the engine had', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    const { cluster } = on;
+    await on.say(5);
+    const last = (on.leader % 3) + 1;
+    cluster.kill(last);
+    await on.say(5);
+    for (const other of [1, 2, 3]) if (other !== last) cluster.kill(other);
+    await cluster.revive(last);
+    await on.agree();
+    for (const other of [1, 2, 3]) if (other !== last) await cluster.revive(other);
+    await on.agree();
+  });
+
+  it('go on within a second without the one that led', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    await on.cluster.advance(2000);
+    await on.say(5);
+    on.cluster.kill(on.leader);
+    assert.ok((await on.led()) < 1000);
+    await on.agree();
+  });
+
+  it('a node that lost its disks gets the state from the others, and can lead', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    const { cluster } = on;
+    await on.say(5);
+    const wiped = on.leader;
+    cluster.kill(wiped);
+    cluster.node(wiped).wipe();
+    await cluster.revive(wiped);
+    await cluster.until(() => cluster.restarts > 0, 60_000);
+    await on.agree();
+    for (const other of [1, 2, 3]) if (other !== wiped) cluster.kill(other);
+    await on.agree();
+  });
+
+  it('hand a shard over without an unknown outcome, and a drained one leads nothing', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    const { cluster } = on;
+    await on.say(2);
+    await cluster.advance(500);
+    const [from, heir] = [on.leader, (on.leader % 3) + 1];
+    const gateway = cluster.node(from).gateway();
+    const request = gateway.command(hello(3));
+    await cluster.node(from).time.settle();
+    await cluster.settled(cluster.node(from).store.transferShard(on.shard, heir as ReplicaId));
+    assert.equal(gateway.committed(request).sequence, 3);
+    await on.say(2);
+    assert.equal(on.leader, heir);
+    cluster.node(heir).store.drain(true);
+    await cluster.until(() => cluster.leaders().every((one) => one !== undefined && one !== heir));
+    await on.agree();
+  });
+
+  it('spread their shards evenly again after one was away', async () => {
+    const on = await EngineCluster.started(3, { ...ON_ENGINE, limits: { shards: 4 } });
+    on.cluster.kill(2);
+    await on.led();
+    await on.cluster.revive(2);
+    await on.cluster.until(() => on.cluster.leaders().includes(2), 60_000);
+  });
+
+  it('refuse sends with the reason while it is away, and go on when it is back', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    await on.say(3);
+    on.logs.isAway = true;
+    assert.match(await refusalOf(on, on.leader), /^COMMIT_UNKNOWN/);
+    await on.cluster.advance(2000);
+    for (const replica of [1, 2, 3]) {
+      assert.equal(stateOf(on, replica), 'away');
+      assert.match(await refusalOf(on, replica), /^SHARD_UNAVAILABLE: the engine that keeps/);
+    }
+    on.logs.isAway = false;
+    await on.agree();
+  });
+
+  it('a leader that alone cannot reach it leaves its shards to others', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    await on.say(3);
+    const { leader } = on;
+    const end = on.ends.get(on.cluster.node(leader));
+    assert.ok(end !== undefined);
+    end.isCutOff = true;
+    await on.say(3);
+    await on.cluster.advance(15_000);
+    assert.ok(!on.cluster.leaders().includes(leader));
+    await on.agree();
+  });
+
+  it('a node that is cut off from the others does not keep taking their shards', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    await on.say(3);
+    const alone = on.leader;
+    const heal = on.cluster.isolate(alone);
+    await on.cluster.advance(10_000);
+    let ledByMost = 0;
+    for (let look = 0; look < 100; look++) {
+      await on.cluster.advance(200);
+      if (on.leader !== 0 && on.leader !== alone) ledByMost++;
+    }
+    assert.ok(ledByMost >= 85, `${ledByMost} of 100`);
+    heal();
+    await on.agree();
+  });
+
+  it('stand still where it has lost what it acknowledged, until a new epoch leaves it', async () => {
+    const on = await EngineCluster.started(1, ON_ENGINE);
+    const { cluster } = on;
+    await on.say(5);
+    await cluster.node(1).flushed();
+    cluster.kill(1);
+    const kept = on.logs.shards[on.shard] as { records: StoredRecord[]; last: number };
+    kept.last -= kept.records.splice(-2).length;
+    await cluster.revive(1);
+    await cluster.until(() => stateOf(on, 1) === 'lost');
+    await cluster.advance(12_000);
+    assert.match(await refusalOf(on, 1), /the engine that keeps/);
+
+    cluster.kill(1);
+    await cluster.node(1).beginEpoch(1_800_000_000, false);
+    cluster.kill(1);
+    const { last } = kept;
+    await cluster.revive(1);
+    await on.agree();
+    assert.equal(stateOf(on, 1), 'own');
+    assert.equal(kept.last, last);
+  });
+
+  for (const seed of [1, 2, 3])
+    it(`lose nothing on a weak engine while nodes are killed and cut off (seed ${seed})`, async () => {
+      const on = await EngineCluster.started(3, { ...ON_ENGINE, isWeak: true, seed });
+      const random = seededRandom(seed);
+      for (let round = 0; round < 8; round++) {
+        const victim = round % 2 === 0 ? on.leader || 1 : 1 + Math.floor(random.unit() * 3);
+        const isKilled = random.unit() < 0.5;
+        on.cluster
+          .node(victim)
+          .gateway()
+          .command(hello(on.said + 1));
+        await on.cluster.advance(Math.floor(random.unit() * 20));
+        const heal = isKilled ? on.cluster.kill(victim) : on.cluster.isolate(victim);
+        await on.cluster.advance(700);
+        await on.say(10);
+        await (heal === undefined ? on.cluster.revive(victim) : heal());
+      }
+      await on.agree();
+      const { rejected, doubled } = on.logs.liberties;
+      assert.ok(rejected > 0 && doubled > 0);
+    });
+});

@@ -1,0 +1,253 @@
+/**
+ * A store's connection to one engine, which its shards share: their records leave together, their questions for
+ * the log's end are one, and one feed serves them all. Nothing is answered from inside a call.
+ */
+import type { Clock, Timer, Timers } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type {
+  Durability,
+  Feed,
+  LogBounds,
+  LogEngine,
+  RecordSeal,
+  ShardRecord,
+  StoredRecord,
+} from '../../../storage-engine/log-engines/contract.ts';
+
+export interface LineReader {
+  /** `open` gives the record's bytes, or undefined if the seal is broken. */
+  readonly record: (position: number, open: () => Uint8Array | undefined) => void;
+  /** The feed has no more records for now. */
+  readonly shown: () => void;
+  readonly trimmed: () => void;
+}
+
+export interface EngineLineParts {
+  readonly connect: () => LogEngine | Promise<LogEngine>;
+  readonly logs: Parameters<LogEngine['open']>[0];
+  readonly seal: RecordSeal;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Logger;
+  /** Shared by all lines of a store. */
+  readonly counts: EngineCounts;
+  /** Reading or writing has broken an invariant. */
+  readonly fatal: (error: unknown) => void;
+}
+
+export interface EngineCounts {
+  appends: number;
+  appendMs: number;
+  bytes: number;
+  failures: number;
+}
+
+/** Undefined = the call failed. */
+type Answered<T> = (answer: T | undefined) => void;
+
+/** With a second call a record need not wait for the whole of the first; more would only make batches smaller. */
+const APPENDS_AT_ONCE = 2;
+/** An idle store finds out this soon that the engine is away, or back. */
+const LOOK_MS = 1000;
+/** A failed append counts this long as trouble: a store that has ceased to write would never learn better. */
+const APPEND_TROUBLE_MS = 3000;
+
+export class EngineLine {
+  readonly #parts: EngineLineParts;
+  readonly #readers = new Map<number, LineReader>();
+  #engine: LogEngine | undefined;
+  #feed: Feed | undefined;
+  #opening: Promise<void> | undefined;
+  #looking: Timer | undefined;
+  #isClosed = false;
+  /** At most one of each shard's owner, and of each replica that claims. */
+  #waiting: { readonly record: ShardRecord; readonly answered: Answered<number> }[] = [];
+  #appending = 0;
+  #questions: Answered<readonly LogBounds[]>[] = [];
+  #isAsking = false;
+  #isArmed = false;
+  #askTrouble: string | undefined;
+  #feedTrouble: string | undefined;
+  #appendTrouble: { readonly cause: string; readonly atMs: number } | undefined;
+  #told: string | undefined;
+  durability: Durability | undefined;
+
+  constructor(parts: EngineLineParts) {
+    this.#parts = parts;
+  }
+
+  get isOpen(): boolean {
+    return this.#feed !== undefined && !this.#isClosed;
+  }
+
+  /** Why the engine cannot be used; undefined = it can. */
+  get trouble(): string | undefined {
+    const append = this.#appendTrouble;
+    const isFresh = append !== undefined && this.#nowMs - append.atMs < APPEND_TROUBLE_MS;
+    return this.#askTrouble ?? this.#feedTrouble ?? (isFresh ? append.cause : undefined);
+  }
+
+  start(): void {
+    this.#looking ??= this.#parts.timers.every(LOOK_MS, () => this.#look());
+    this.#look();
+  }
+
+  /** For those who can wait. Rejects with the engine's own refusal. */
+  async opened(): Promise<LogEngine> {
+    if (this.#feed === undefined)
+      await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)));
+    if (this.#engine === undefined || this.#isClosed)
+      throw new ParleyError('DRAINING', 'the connection to the log engine is closed');
+    return this.#engine;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#looking?.cancel();
+    this.#readers.clear();
+    await this.#feed?.close();
+    await this.#engine?.close();
+  }
+
+  // ---- for shards, while it is open
+
+  follow(shard: number, after: number, reader: LineReader): void {
+    this.#readers.set(shard, reader);
+    this.#feed?.follow(shard, after);
+  }
+
+  leave(shard: number): void {
+    if (this.#readers.delete(shard)) this.#feed?.leave(shard);
+  }
+
+  append(shard: number, bytes: Uint8Array, answered: Answered<number>): void {
+    this.#waiting.push({ record: { shard, bytes: this.#parts.seal.seal(shard, bytes) }, answered });
+    this.#arm();
+  }
+
+  /** The engine is asked after this call, never before. */
+  bounds(answered: Answered<readonly LogBounds[]>): void {
+    this.#questions.push(answered);
+    this.#arm();
+  }
+
+  // ---- inside
+
+  async #open(): Promise<void> {
+    const { connect, logs, log } = this.#parts;
+    const engine = (this.#engine ??= await connect());
+    if (this.#isClosed) return engine.close();
+    const durability = await engine.open(logs);
+    if (this.#isClosed) return;
+    this.durability = durability;
+    this.#askTrouble = undefined;
+    log.info('the log engine is open', { acknowledges: durability.promise });
+    for (const warning of durability.warnings)
+      log.warn('the log engine can lose what it has acknowledged', { cause: warning });
+    this.#feed = engine.feed({
+      records: (records) => this.#guarded(() => this.#show(records)),
+      trimmed: (shard) => this.#guarded(() => this.#readers.get(shard)?.trimmed()),
+      troubled: (cause) => {
+        this.#feedTrouble = cause === undefined ? undefined : this.#failed(cause);
+      },
+    });
+  }
+
+  #show(records: readonly StoredRecord[]): void {
+    const shown = new Set<LineReader>();
+    for (const { shard, position, bytes } of records) {
+      const reader = this.#readers.get(shard);
+      if (reader === undefined) continue;
+      reader.record(position, () => this.#parts.seal.open(shard, bytes));
+      shown.add(reader);
+    }
+    for (const reader of shown) reader.shown();
+  }
+
+  #look(): void {
+    if (this.isOpen) {
+      if (!this.#isAsking && this.#questions.length === 0) this.bounds(() => undefined);
+    } else if (this.#opening === undefined)
+      this.opened().catch((error: unknown) => (this.#askTrouble = this.#failed(error)));
+    const { trouble } = this;
+    const { log } = this.#parts;
+    if (trouble !== undefined && this.#told === undefined)
+      log.error('the log engine cannot be used: sends are refused until it can', {
+        cause: trouble,
+      });
+    if (trouble === undefined && this.#told !== undefined)
+      log.info('the log engine can be used again');
+    this.#told = trouble;
+  }
+
+  #arm(): void {
+    if (this.#isArmed) return;
+    this.#isArmed = true;
+    this.#parts.timers.soon(() => {
+      this.#isArmed = false;
+      const engine = this.#engine;
+      if (engine === undefined || this.#isClosed) return;
+      if (this.#waiting.length > 0 && this.#appending < APPENDS_AT_ONCE) void this.#append(engine);
+      if (this.#questions.length > 0 && !this.#isAsking) void this.#ask(engine);
+    });
+  }
+
+  async #append(engine: LogEngine): Promise<void> {
+    const { counts } = this.#parts;
+    const waiting = this.#waiting.splice(0);
+    const startedMs = this.#nowMs;
+    let positions: readonly number[] = [];
+    this.#appending++;
+    try {
+      positions = await engine.append(waiting.map(({ record }) => record));
+      this.#appendTrouble = undefined;
+      counts.appends++;
+      counts.appendMs += this.#nowMs - startedMs;
+      for (const { record } of waiting) counts.bytes += record.bytes.length;
+    } catch (error) {
+      this.#appendTrouble = { cause: this.#failed(error), atMs: this.#nowMs };
+    }
+    this.#appending--;
+    this.#guarded(() => {
+      for (const [i, { answered }] of waiting.entries()) answered(positions[i]);
+    });
+    if (this.#waiting.length > 0) this.#arm();
+  }
+
+  async #ask(engine: LogEngine): Promise<void> {
+    const questions = this.#questions.splice(0);
+    let bounds: readonly LogBounds[] | undefined;
+    this.#isAsking = true;
+    try {
+      bounds = await engine.bounds();
+      this.#askTrouble = undefined;
+    } catch (error) {
+      this.#askTrouble = this.#failed(error);
+    }
+    this.#isAsking = false;
+    this.#guarded(() => {
+      for (const answered of questions) answered(bounds);
+    });
+    if (this.#questions.length > 0) this.#arm();
+  }
+
+  #failed(cause: unknown): string {
+    this.#parts.counts.failures++;
+    return cause instanceof Error ? cause.message : String(cause);
+  }
+
+  /** A throw must not reach the engine's driver, which would take it for a fault of the connection. */
+  #guarded(work: () => void): void {
+    if (this.#isClosed) return;
+    try {
+      work();
+    } catch (error) {
+      this.#parts.fatal(error);
+    }
+  }
+
+  get #nowMs(): number {
+    return this.#parts.clock.monotonicMs();
+  }
+}

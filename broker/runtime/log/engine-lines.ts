@@ -1,0 +1,180 @@
+/** The engines that keep logs of a store's shards: as a rule none or one. It also moves the logs that are led here. */
+import { hex } from '../../../core/bytes.ts';
+import type { Clock, Timers } from '../../../core/clock.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type {
+  Durability,
+  LogEngine,
+  RecordSeal,
+} from '../../../storage-engine/log-engines/contract.ts';
+import type { SnapshotOptions } from '../snapshots/contract.ts';
+import type { ChainFault } from './chain-reader.ts';
+import { EngineLine, type EngineCounts } from './engine-line.ts';
+import type { EngineAccess, EngineShardLog } from './engine-shard-log.ts';
+
+export interface EngineOptions {
+  /** New shards begin on this engine, and it stands for whatever address a log names. */
+  readonly url: string | undefined;
+  readonly open: (url: string) => LogEngine | Promise<LogEngine>;
+  readonly seal: RecordSeal;
+  /** Absent = the engine is never trimmed. */
+  readonly snapshots?: SnapshotOptions | undefined;
+}
+
+/** What a store knows of the engine that it uses. */
+export interface EngineReport {
+  /** With its password. */
+  readonly url: string;
+  readonly durability: Durability | undefined;
+  readonly trouble: string | undefined;
+}
+
+interface EngineLinesParts {
+  readonly options: {
+    readonly engines?: EngineOptions | undefined;
+    readonly limits: { readonly shards: number };
+    readonly settings: { readonly clusterId: Uint8Array };
+    readonly clock: Clock;
+    readonly timers: Timers;
+    readonly log: Logger;
+  };
+  readonly logs: () => readonly EngineShardLog[];
+  readonly hearsMost: () => boolean;
+  readonly isBehind: () => boolean;
+  readonly arm: () => void;
+  readonly fatal: (error: unknown) => void;
+}
+
+/** A line that nobody uses stays open so long: shards follow one another into a move. */
+const UNUSED_MS = 10_000;
+
+const FAULTS: Readonly<Record<ChainFault, string>> = {
+  lacking:
+    'this node lacks more of a shard than the log engine holds: it waits for a snapshot or another node',
+  lost: 'the log engine has lost or damaged records that it had acknowledged: the shard stands still until they are back, or until parley recover takes the logs off the engine',
+};
+
+export class EngineLines implements EngineAccess {
+  readonly counts: EngineCounts = { appends: 0, appendMs: 0, bytes: 0, failures: 0 };
+  readonly hearsMost: () => boolean;
+  readonly isBehind: () => boolean;
+  readonly arm: () => void;
+  readonly #parts: EngineLinesParts;
+  readonly #lines = new Map<string, { readonly line: EngineLine; users: number; turn: number }>();
+
+  constructor(parts: EngineLinesParts) {
+    this.#parts = parts;
+    this.hearsMost = parts.hearsMost;
+    this.isBehind = parts.isBehind;
+    this.arm = parts.arm;
+  }
+
+  readonly urlFor = (named: string): string => this.#parts.options.engines?.url ?? named;
+
+  readonly take = (url: string): EngineLine => {
+    const { line } = this.#use(url);
+    line.start();
+    return line;
+  };
+
+  readonly giveBack = (url: string): void => {
+    const used = this.#lines.get(url);
+    if (used === undefined || --used.users > 0) return;
+    const turn = ++used.turn;
+    this.#parts.options.timers.after(UNUSED_MS, () => {
+      if (used.users > 0 || used.turn !== turn || !this.#lines.delete(url)) return;
+      void this.#close(used.line);
+    });
+  };
+
+  readonly failed = (shard: number, fault: ChainFault): void =>
+    this.#parts.options.log[fault === 'lost' ? 'error' : 'warn'](FAULTS[fault], { shard });
+
+  /** Undefined = no shard here is on an engine. */
+  report(): EngineReport | undefined {
+    const keeper = this.#parts.logs().find((log) => log.engineState !== 'own')?.keeper;
+    if (keeper === undefined) return undefined;
+    const url = this.urlFor(keeper.url);
+    const line = this.#lines.get(url)?.line;
+    return { url, durability: line?.durability, trouble: line?.trouble };
+  }
+
+  /** Lends the engine. Rejects if it cannot be opened from here. */
+  async using<T>(
+    url: string,
+    work: (engine: LogEngine, line: EngineLine) => Promise<T>,
+  ): Promise<T> {
+    const { line } = this.#use(url);
+    try {
+      return await work(await line.opened(), line);
+    } finally {
+      this.giveBack(url);
+    }
+  }
+
+  /** Changes no log. Rejects if this store could not follow a move to that engine. */
+  async prepare(url: string): Promise<void> {
+    if (this.urlFor(url) === url && (this.report()?.url ?? url) !== url)
+      throw new ParleyError(
+        'BAD_FIELD',
+        'the logs are on an engine of another address: move them back first (--to own)',
+      );
+    if (this.urlFor(url) !== url)
+      throw new ParleyError(
+        'BAD_FIELD',
+        'PARLEY_LOG_URL names another engine on this node: give the same address, or start it without that setting',
+      );
+    await this.using(url, (engine) => engine.bounds());
+  }
+
+  /**
+   * Begins the move of those shards that are led here and can move now: to the engine, or without one back to their
+   * own logs. The caller repeats it on all stores until every shard has arrived.
+   */
+  async move(url: string | undefined): Promise<void> {
+    if (url !== undefined) await this.prepare(url);
+    const bounds = url === undefined ? [] : await this.using(url, (engine) => engine.bounds());
+    for (const log of this.#parts.logs())
+      log.move(url === undefined ? undefined : { url, position: bounds[log.shard]?.last ?? 0 });
+    this.arm();
+  }
+
+  async stop(): Promise<void> {
+    for (const log of this.#parts.logs()) log.close();
+    const lines = [...this.#lines.values()];
+    this.#lines.clear();
+    await Promise.all(lines.map(({ line }) => this.#close(line)));
+  }
+
+  #use(url: string): { readonly line: EngineLine } {
+    const used = this.#lines.get(url) ?? { line: this.#newLine(url), users: 0, turn: 0 };
+    this.#lines.set(url, used);
+    used.users++;
+    return used;
+  }
+
+  #newLine(url: string): EngineLine {
+    const { options, fatal } = this.#parts;
+    const { engines, limits, settings } = options;
+    const refuse = (): never => {
+      throw new ParleyError('BAD_FIELD', 'an engine keeps these logs: name it in PARLEY_LOG_URL');
+    };
+    return new EngineLine({
+      ...options,
+      connect: () => (engines === undefined || url === '' ? refuse() : engines.open(url)),
+      logs: { cluster: hex(settings.clusterId), shards: limits.shards },
+      seal: engines?.seal ?? { seal: refuse, open: refuse },
+      counts: this.counts,
+      fatal,
+    });
+  }
+
+  async #close(line: EngineLine): Promise<void> {
+    try {
+      await line.close();
+    } catch (error) {
+      this.#parts.options.log.warn('the log engine was not closed', { cause: String(error) });
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import { describe } from 'mocha';
+import { SILENT } from '../../../core/observe.ts';
+import { seededRandom } from '../../../core/testing/seeded-random.ts';
+import type { LogEngine, StoredRecord } from '../../../storage-engine/log-engines/contract.ts';
+import { MemoryLogs } from '../../../storage-engine/log-engines/memory-log-engine.ts';
+import { recordSeal } from '../../../storage-engine/log-engines/record-seal.ts';
+import { LogGroup } from '../testing/log-group.ts';
+import { shardLogContract } from '../testing/shard-log-contract.ts';
+import { EngineLines } from './engine-lines.ts';
+import { EngineShardLog } from './engine-shard-log.ts';
+import { RaftShardLog } from './raft-shard-log.ts';
+
+const CLUSTER = new Uint8Array(16);
+
+/** A deaf replica can still write to the engine and ask it, but its feed lags. */
+function lagging(engine: LogEngine, { time }: LogGroup, isDeaf: () => boolean): LogEngine {
+  const feed = engine.feed.bind(engine);
+  engine.feed = (listener) => {
+    const held: StoredRecord[] = [];
+    const show = (): void => {
+      if (!isDeaf() && held.length > 0) listener.records(held.splice(0));
+    };
+    time.every(5, show);
+    return feed({ ...listener, records: (records) => void held.push(...records) });
+  };
+  return engine;
+}
+
+function onEngine(replicas: number, era: number, isWeak: boolean): LogGroup {
+  const group = new LogGroup();
+  const { time } = group;
+  const logs = new MemoryLogs({ timers: time, random: seededRandom(1), isWeak });
+  return group.start(replicas, (options, isDeaf) => {
+    const engines = new EngineLines({
+      options: {
+        engines: {
+          url: undefined,
+          open: () => lagging(logs.connect(), group, isDeaf),
+          seal: recordSeal(new Uint8Array(32), CLUSTER),
+        },
+        limits: { shards: 1 },
+        settings: { clusterId: CLUSTER },
+        clock: time,
+        timers: time,
+        log: SILENT,
+      },
+      logs: () => [],
+      hearsMost: () => !isDeaf(),
+      isBehind: () => false,
+      arm: () => undefined,
+      fatal: (error) => {
+        throw error;
+      },
+    });
+    const { restored } = options;
+    const snapshot = { ...restored.snapshot, keeper: { era, url: 'memory://', position: 0 } };
+    return new EngineShardLog({ ...options, engines, restored: { ...restored, snapshot } });
+  });
+}
+
+describe('RaftShardLog', () => {
+  shardLogContract((replicas) => new LogGroup().start(replicas, (it) => new RaftShardLog(it)));
+});
+
+describe('EngineShardLog that has not moved', () => {
+  shardLogContract((replicas) => onEngine(replicas, 0, false));
+});
+
+describe('EngineShardLog on an engine', () => {
+  shardLogContract((replicas) => onEngine(replicas, 1, false));
+});
+
+describe('EngineShardLog on a weak engine', () => {
+  shardLogContract((replicas) => onEngine(replicas, 1, true));
+});

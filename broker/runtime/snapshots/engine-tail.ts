@@ -1,0 +1,91 @@
+/**
+ * Looks through the records behind a snapshot before a replica takes it. A replica that lost its disk has forgotten
+ * its votes and what it acknowledged. On an engine neither counts, but once the log has left the engine they do:
+ * then the replica must not come back by a snapshot, only by a leader who knows that it has forgotten.
+ */
+import type { Feed, FeedListener, LogEngine, RecordSeal } from '../../../storage-engine/log-engines/contract.ts';
+import { decodeRecord, lastIndexOf, type ChainRecord } from '../../consensus/chain.ts';
+import type { LogPlace } from '../../consensus/contract.ts';
+import { KeeperHistory, eraOf } from '../../consensus/keeper.ts';
+import { decodeApplied } from '../flush/shard-meta.ts';
+import type { Snapshot } from './contract.ts';
+
+/** kept: the engine still keeps the log. left: the log has moved on. trimmed: records behind the snapshot are gone. */
+export type Tail = 'kept' | 'left' | 'trimmed';
+
+/** As of a moment after the call. Rejects if the engine cannot be read. */
+export async function tailBehind(
+  snapshot: Snapshot,
+  engine: LogEngine,
+  seal: RecordSeal,
+): Promise<Tail> {
+  const { shard, keeper } = snapshot;
+  const { first = 1, last = 0 } = (await engine.bounds())[shard] ?? {};
+  if (first > keeper.position + 1) return 'trimmed';
+  // If the engine has lost records, the replica names that; with the snapshot it has something to be recovered from.
+  if (last <= keeper.position) return 'kept';
+  let feed: Feed | undefined;
+  try {
+    return await new Promise<Tail>((resolve, reject) => {
+      feed = engine.feed(listenerOf(snapshot, { seal, last, resolve, reject }));
+      feed.follow(shard, keeper.position);
+    });
+  } finally {
+    await feed?.close();
+  }
+}
+
+interface Listening {
+  readonly seal: RecordSeal;
+  readonly last: number;
+  readonly resolve: (tail: Tail) => void;
+  readonly reject: (cause: unknown) => void;
+}
+
+function listenerOf(snapshot: Snapshot, { seal, last, resolve, reject }: Listening): FeedListener {
+  const chain = new ChainEnd(snapshot);
+  return {
+    records: (records) => {
+      try {
+        for (const { shard, position, bytes } of records) {
+          const opened = seal.open(shard, bytes);
+          if (opened !== undefined && chain.isLeftBy(decodeRecord(opened))) resolve('left');
+          if (position >= last) resolve('kept');
+        }
+      } catch (error) {
+        reject(error);
+      }
+    },
+    trimmed: () => resolve('trimmed'),
+    troubled: (cause) => {
+      if (cause !== undefined) reject(cause);
+    },
+  };
+}
+
+/** Follows a chain (consensus/chain.ts) and keeps nothing of it but its end. */
+class ChainEnd {
+  readonly #era: number;
+  readonly #keepers: KeeperHistory;
+  #end: LogPlace;
+
+  constructor({ applied, keeper, at }: Snapshot) {
+    this.#era = keeper.era;
+    this.#keepers = new KeeperHistory(decodeApplied(applied).at);
+    this.#end = at;
+  }
+
+  isLeftBy(record: ChainRecord): boolean {
+    const { previous, term, entries } = record;
+    if (eraOf(term) > this.#era) return true;
+    const { index } = this.#end;
+    // A snapshot may end in the middle of a record.
+    const follows = previous.index === index ? previous.term : term;
+    if (previous.index > index || lastIndexOf(record) <= index || follows !== this.#end.term)
+      return false;
+    this.#end = { index: lastIndexOf(record), term };
+    for (const entry of entries) if (entry.kind === 'claim') this.#keepers.append(entry);
+    this.#keepers.compact(this.#end.index);
+    return this.#keepers.current.era > this.#era;
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Brings shards out of their snapshots that this store lacks and nobody leads: its disk was lost, or the engine is
+ * trimmed beyond what it has. Where a shard has a leader, that one sends its state, as it does without an engine.
+ * The store starts anew with what came, and reads the rest from the engine.
+ */
+import { ParleyError } from '../../../core/errors.ts';
+import type { ShardUnit } from '../shard/shard-unit.ts';
+import type { Snapshot } from './contract.ts';
+import { tailBehind } from './engine-tail.ts';
+import { causeOf, type SnapshotParts } from './snapshot-parts.ts';
+import { isDamage, type SnapshotShelf } from './snapshot-shelf.ts';
+
+/** Times are monotonic. */
+interface Want {
+  againMs: number;
+  /** What was said last about why the shard does not come. */
+  told: string;
+  /** By snapshot, what is wrong with it. */
+  readonly damaged: Map<string, string>;
+}
+
+/** Leaders say every second that they lead. */
+const LEADER_MS = 2000;
+/** A leader of whom no state has come for so long is none any more. */
+const SILENT_MS = 15_000;
+const AGAIN_MS = 3000;
+
+export class SnapshotFetcher {
+  readonly #parts: SnapshotParts;
+  readonly #shelf: SnapshotShelf;
+  readonly #wants = new Map<number, Want>();
+  taken = 0;
+
+  constructor(parts: SnapshotParts, shelf: SnapshotShelf) {
+    this.#parts = parts;
+    this.#shelf = shelf;
+  }
+
+  /** Never rejects. All are chosen before any is taken: a pause between two would make the store start anew. */
+  async look(): Promise<void> {
+    const chosen: (readonly [ShardUnit, Want, Snapshot])[] = [];
+    const due = this.#parts.units.map((unit) => [unit, this.#due(unit)] as const);
+    for (const [unit, want] of due)
+      if (want !== undefined)
+        await this.#attempt(unit, want, async () => {
+          chosen.push([unit, want, await this.#choose(unit, want)]);
+        });
+    for (const [unit, want, snapshot] of chosen)
+      await this.#attempt(unit, want, () => this.#take(unit, want, snapshot));
+  }
+
+  #due(unit: ShardUnit): Want | undefined {
+    const { shard } = unit.shard;
+    const { clock, nodes } = this.#parts;
+    if (!this.#isWanted(unit)) {
+      this.#wants.delete(shard);
+      return undefined;
+    }
+    const nowMs = clock.monotonicMs();
+    const want = this.#wants.get(shard) ?? {
+      againMs: nodes.length === 1 ? 0 : nowMs + LEADER_MS,
+      told: '',
+      damaged: new Map(),
+    };
+    this.#wants.set(shard, want);
+    return nowMs >= want.againMs ? want : undefined;
+  }
+
+  #isWanted({ shard, log }: ShardUnit): boolean {
+    const { arrivals, isStopped } = this.#parts;
+    if (isStopped()) return false;
+    if (arrivals.awaits(shard.shard)) return log.leader === 0 || arrivals.silentMs > SILENT_MS;
+    return log.engineState === 'lacking' && !shard.isStopped;
+  }
+
+  async #attempt({ shard: { shard } }: ShardUnit, want: Want, work: () => Promise<void>): Promise<void> {
+    const { clock, log, isStopped, state, fatal } = this.#parts;
+    try {
+      if (!isStopped()) await work();
+    } catch (error) {
+      if (state.health === 'suspect') return fatal(error);
+      want.againMs = clock.monotonicMs() + AGAIN_MS;
+      const cause = causeOf(error);
+      if (cause === want.told || isStopped()) return;
+      want.told = cause;
+      if (isDamage(error)) log.error(DAMAGED, { shard, cause });
+      else log.warn('a shard waits for a snapshot, or for a node that has it', { shard, cause });
+    }
+  }
+
+  /** The newest sound one, if the engine has all behind it. */
+  async #choose(unit: ShardUnit, { damaged }: Want): Promise<Snapshot> {
+    const { shard } = unit.shard;
+    const { engines, recordSeal, snapshots: options, log } = this.#parts;
+    const { snapshots, faults: found } = await this.#shelf.find(shard);
+    const faults = [...found, ...damaged.values()];
+    const snapshot = snapshots.find(({ name }) => !damaged.has(name));
+    const refuse = (why: string): never => {
+      // Somebody may put the files back.
+      damaged.clear();
+      if (faults.length > 0) throw new ParleyError('CORRUPT_ENTRY', faults.join('; '));
+      throw new ParleyError('SHARD_UNAVAILABLE', why);
+    };
+    const folder = `${options.files.label}/${shard}`;
+    if (snapshot === undefined)
+      return refuse(`${folder} holds none: has this node the media storage of the others?`);
+    if (!(await options.areOurs()))
+      return refuse(`${folder} is of another cluster, or of this one before it was restored`);
+    const url = engines.urlFor(snapshot.keeper.url);
+    const tail = await engines.using(url, (engine) => tailBehind(snapshot, engine, recordSeal));
+    if (tail === 'left') return refuse('its log has left the engine since the last snapshot');
+    if (tail === 'trimmed')
+      return refuse(`the engine is trimmed beyond ${folder}/${snapshot.name}, and there is no newer one`);
+    for (const cause of faults) log.warn('an older snapshot is taken', { shard, cause });
+    return snapshot;
+  }
+
+  async #take(unit: ShardUnit, { damaged }: Want, snapshot: Snapshot): Promise<void> {
+    const { arrivals, log, clock } = this.#parts;
+    const { shard, at, applied, name, bytes } = snapshot;
+    const startedMs = clock.monotonicMs();
+    try {
+      // What is here is old, but all that is left if the snapshot turns out to be damaged.
+      if (!unit.shard.isStopped) for await (const part of this.#shelf.parts(snapshot)) void part;
+      if (!this.#isWanted(unit) || !(unit.shard.isStopped || unit.log.lacks(at))) return;
+      await arrivals.fill(unit, applied, this.#shelf.parts(snapshot));
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      // The next look takes an older one, or the newer one that has just replaced it, or says what is wrong.
+      damaged.set(name, error.message);
+      return;
+    }
+    this.taken++;
+    const ms = Math.round(clock.monotonicMs() - startedMs);
+    log.info('a shard came from its snapshot', { shard, index: at.index, bytes, ms });
+  }
+}
+
+const DAMAGED =
+  'a shard cannot come from its snapshot: put the file back from a copy, or start a node that has the shard, which writes a new one';

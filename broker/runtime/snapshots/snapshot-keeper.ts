@@ -1,0 +1,249 @@
+/**
+ * Keeps the snapshots of the shards that this store leads: writes one when it is due, and a while later reads it back,
+ * trims the engine through it and removes the older ones. One shard at a time. Whoever leads a shard next goes on from
+ * what lies in media storage, so nothing here has to outlive the process.
+ */
+import { ParleyError } from '../../../core/errors.ts';
+import type { StateView } from '../../../storage-engine/contract.ts';
+import { eraOf, isEngineEra } from '../../consensus/keeper.ts';
+import type { ShardUnit } from '../shard/shard-unit.ts';
+import type { Snapshot } from './contract.ts';
+import { causeOf, type SnapshotParts } from './snapshot-parts.ts';
+import { indexIn, isDamage, type SnapshotShelf } from './snapshot-shelf.ts';
+import { writeSnapshot } from './snapshot-writer.ts';
+
+/** What this store knows of one shard's snapshots. Times are monotonic. */
+interface Known {
+  /** In which this store leads the shard, and since when; 0 = it does not. */
+  term: number;
+  ledMs: number;
+  /** The applied index, and the bytes of records, at that time. */
+  before: { readonly applied: number; readonly bytes: number };
+  /** Of the present era. */
+  newest: Snapshot | undefined;
+  /** -Infinity = media storage has to be asked. */
+  listedMs: number;
+  /** The snapshot behind which all has gone, and when it was read whole. */
+  settled: { readonly name: string; readonly readMs: number } | undefined;
+  /** The newest one that could not be read. */
+  damaged: string;
+  /** An era of own logs, in which nothing is left of the one before. */
+  clearedEra: number;
+  /** 0 = the last attempt went well. */
+  failedMs: number;
+}
+
+/** So much a second, so that people's messages have the greater part of disk and network. */
+const BYTES_PER_MS: number = (48 * 1024 * 1024) / 1000;
+const AFTER_FAILURE_MS = 5000;
+/** How often the files of the newest snapshot are seen to be there. */
+const LIST_MS = 600_000;
+const CHANCE_BYTES = 4;
+const OF_NO_USE = 'a snapshot is of no use: a new one is written';
+
+export class SnapshotKeeper {
+  readonly #parts: SnapshotParts;
+  readonly #shelf: SnapshotShelf;
+  readonly #known = new Map<ShardUnit, Known>();
+  written = 0;
+
+  constructor(parts: SnapshotParts, shelf: SnapshotShelf) {
+    this.#parts = parts;
+    this.#shelf = shelf;
+  }
+
+  /** Shards led here whose last attempt failed: their logs grow, and keep erased text. */
+  get failing(): number {
+    return [...this.#known.values()].filter(({ failedMs }) => failedMs !== 0).length;
+  }
+
+  /** The shard is led here, and a node without a disk would find a snapshot to begin with. */
+  hasSnapshot(unit: ShardUnit): boolean {
+    const known = this.#known.get(unit);
+    return unit.shard.isServing && known?.newest?.keeper.era === unit.log.keeper.era;
+  }
+
+  /** Never rejects. */
+  async look(): Promise<void> {
+    const { units, clock, log, isStopped, state, fatal } = this.#parts;
+    for (const unit of units) {
+      const known = this.#knownOf(unit);
+      const { failedMs } = known;
+      if (known.term === 0 || isStopped()) continue;
+      if (failedMs !== 0 && clock.monotonicMs() - failedMs < AFTER_FAILURE_MS) continue;
+      try {
+        if (isEngineEra(eraOf(known.term))) await this.#tend(unit, known);
+        else await this.#clear(unit, known);
+        known.failedMs = 0;
+      } catch (error) {
+        if (state.health === 'suspect') return fatal(error);
+        known.listedMs = -Infinity;
+        known.failedMs = clock.monotonicMs();
+        if (failedMs === 0 && !isStopped())
+          log.warn('the snapshots of a shard are not kept up: its log is not trimmed until they are', {
+            shard: unit.shard.shard,
+            cause: causeOf(error),
+          });
+      }
+    }
+  }
+
+  #knownOf(unit: ShardUnit): Known {
+    const { shard, log } = unit;
+    const isLed = shard.isServing && eraOf(log.leaderTerm) === log.keeper.era;
+    const term = isLed ? log.leaderTerm : 0;
+    const old = this.#known.get(unit);
+    if (old?.term === term) return old;
+    const known: Known = {
+      term,
+      ledMs: this.#parts.clock.monotonicMs(),
+      before: { applied: shard.applied, bytes: log.readBytes },
+      newest: undefined,
+      listedMs: -Infinity,
+      settled: old?.settled,
+      damaged: old?.damaged ?? '',
+      clearedEra: old?.clearedEra ?? 0,
+      failedMs: 0,
+    };
+    this.#known.set(unit, known);
+    return known;
+  }
+
+  async #tend(unit: ShardUnit, known: Known): Promise<void> {
+    const { clock, snapshots } = this.#parts;
+    if (clock.monotonicMs() - known.listedMs >= LIST_MS) await this.#list(unit, known);
+    const { newest, settled } = known;
+    // Another leads by now.
+    if (newest !== undefined && newest.at.index > unit.shard.applied) return;
+    if (newest === undefined) await this.#write(unit, known);
+    else if (settled?.name !== newest.name) {
+      // The next one waits for this: else a busy shard would write one after the other and never trim.
+      if (this.#ageOf(newest) >= snapshots.keptMs) await this.#settle(unit, known, newest);
+    } else if (this.#isDue(unit, known, newest)) await this.#write(unit, known);
+    else if (clock.monotonicMs() - settled.readMs >= snapshots.ageMs)
+      await this.#settle(unit, known, newest);
+  }
+
+  async #list({ shard: { shard } }: ShardUnit, known: Known): Promise<void> {
+    const { clock, log, snapshots: options } = this.#parts;
+    await options.makeOurs();
+    const { snapshots, faults } = await this.#shelf.find(shard);
+    const newest = snapshots.find(({ keeper }) => keeper.era === eraOf(known.term));
+    const before = known.newest?.name ?? '';
+    const gone = `${options.files.label}/${shard}/${before} is gone`;
+    const cause = faults[0] ?? ((newest?.name ?? '') < before ? gone : undefined);
+    if (cause !== undefined) log.warn(OF_NO_USE, { shard, cause });
+    known.newest = cause !== undefined || newest?.name === known.damaged ? undefined : newest;
+    known.listedMs = clock.monotonicMs();
+  }
+
+  #isDue({ shard, log }: ShardUnit, { before }: Known, newest: Snapshot): boolean {
+    const { bytesMin, ageMs } = this.#parts.snapshots;
+    const entries = shard.applied - newest.at.index;
+    if (entries <= 0) return false;
+    // Another leader may have written most of these entries: they count as large as those of this one.
+    const bytes = (entries * (log.readBytes - before.bytes)) / Math.max(1, shard.applied - before.applied);
+    return bytes >= Math.max(bytesMin, newest.bytes / 2) || this.#ageOf(newest) >= ageMs;
+  }
+
+  /** Also after a clock that ran ahead was put right. */
+  #ageOf({ timeMs }: Snapshot): number {
+    return Math.abs(this.#parts.clock.nowMs() - timeMs);
+  }
+
+  async #write({ shard: { shard } }: ShardUnit, known: Known): Promise<void> {
+    const { units, snapshots, clock, random, log } = this.#parts;
+    const startedMs = clock.monotonicMs();
+    const view = await this.#flushedView(shard);
+    try {
+      known.newest = await writeSnapshot({
+        shard,
+        shards: units.length,
+        view,
+        era: eraOf(known.term),
+        shelf: this.#shelf,
+        partBytes: snapshots.partBytes,
+        timeMs: clock.nowMs(),
+        chance: random.bytes(CHANCE_BYTES),
+        pace: (bytes) => this.#pace(startedMs, bytes),
+      });
+    } finally {
+      await view.close();
+    }
+    if (known.newest === undefined) return;
+    this.written++;
+    const { at, bytes } = known.newest;
+    const ms = Math.round(clock.monotonicMs() - startedMs);
+    log.debug('a snapshot was written', { shard, index: at.index, bytes, ms });
+  }
+
+  async #flushedView(shard: number): Promise<StateView> {
+    const { flusher, state, fatal } = this.#parts;
+    try {
+      await flusher.flushNow(shard);
+      return await state.view();
+    } catch (error) {
+      fatal(error);
+      throw error;
+    }
+  }
+
+  /** Nothing goes for a snapshot that this process has not just read from its first byte to its last. */
+  async #settle(unit: ShardUnit, known: Known, snapshot: Snapshot): Promise<void> {
+    const { clock, log } = this.#parts;
+    const { shard, name, keeper } = snapshot;
+    const readMs = clock.monotonicMs();
+    let bytes = 0;
+    try {
+      for await (const part of this.#shelf.parts(snapshot)) {
+        bytes += part.length;
+        await this.#pace(readMs, bytes);
+      }
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      log.warn(OF_NO_USE, { shard, cause: error.message });
+      known.damaged = name;
+      known.newest = undefined;
+      return;
+    }
+    await unit.log.trimEngine(keeper);
+    await this.#shelf.remove(shard, (other) => other < name);
+    known.settled = { name, readMs };
+  }
+
+  /** The log has left its engine: what lies there and in snapshots would keep erased text for ever. */
+  async #clear({ shard: replica, log: shardLog }: ShardUnit, known: Known): Promise<void> {
+    const { snapshots: options, engines, clock, log } = this.#parts;
+    const { shard, applied } = replica;
+    const era = eraOf(known.term);
+    // Until then a replica may need the engine to learn that the move is committed.
+    if (known.clearedEra >= era || clock.monotonicMs() - known.ledMs < options.keptMs) return;
+    // What a restored copy finds belongs to the cluster that it was copied from.
+    if (await options.areOurs()) {
+      const [last] = (await this.#shelf.find(shard)).snapshots;
+      try {
+        if (last !== undefined && last.keeper.era < era)
+          await engines.using(engines.urlFor(last.keeper.url), async (engine) => {
+            const { last: through = 0 } = (await engine.bounds())[shard] ?? {};
+            // The log had not gone to an engine again when that one answered.
+            await replica.readIndex();
+            if (shardLog.keeper.era === era && through > 0) await engine.trim(shard, through);
+          });
+      } catch (error) {
+        if (!replica.isServing) return;
+        log.warn(STILL_THERE, { shard, cause: causeOf(error) });
+      }
+      await this.#shelf.remove(shard, (name) => indexIn(name) <= applied);
+    }
+    known.clearedEra = era;
+  }
+
+  async #pace(startedMs: number, bytes: number): Promise<void> {
+    const { clock, timers, isStopped } = this.#parts;
+    const earlyMs = startedMs + bytes / BYTES_PER_MS - clock.monotonicMs();
+    if (earlyMs > 0) await new Promise<void>((done) => timers.after(earlyMs, done));
+    if (isStopped()) throw new ParleyError('DRAINING', 'the store is stopping');
+  }
+}
+
+const STILL_THERE = 'the engine that a log has left still holds its records: remove them there';

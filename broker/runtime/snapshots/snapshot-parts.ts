@@ -1,0 +1,33 @@
+/** What a store gives to those who write and fetch its snapshots. */
+import type { Clock, Random, Timers } from '../../../core/clock.ts';
+import type { ReplicaId } from '../../../core/ids.ts';
+import type { Logger } from '../../../core/observe.ts';
+import type { StateStore } from '../../../storage-engine/contract.ts';
+import type { RecordSeal } from '../../../storage-engine/log-engines/contract.ts';
+import type { Flusher } from '../flush/flusher.ts';
+import type { EngineLines } from '../log/engine-lines.ts';
+import type { StateArrivals } from '../peers/state-arrivals.ts';
+import type { ShardUnit } from '../shard/shard-unit.ts';
+import type { SnapshotOptions } from './contract.ts';
+
+export interface SnapshotParts {
+  readonly snapshots: SnapshotOptions;
+  readonly units: readonly ShardUnit[];
+  readonly nodes: readonly ReplicaId[];
+  readonly state: StateStore;
+  readonly flusher: Flusher;
+  readonly arrivals: StateArrivals;
+  readonly engines: EngineLines;
+  readonly recordSeal: RecordSeal;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly isStopped: () => boolean;
+  /** The state store, or a flush, has failed. */
+  readonly fatal: (error: unknown) => void;
+}
+
+export function causeOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,80 @@
+/** Writes one snapshot out of a view of the state store, so that flushes go on however slow media storage is. */
+import type { StateEntry, StateView } from '../../../storage-engine/contract.ts';
+import { readShardKey, shardKey } from '../../../storage-engine/keys.ts';
+import { SHARD_PART } from '../flush/shard-meta.ts';
+import { entriesOf, type ShardPlace } from '../peers/shard-content.ts';
+import { encodeEntries } from '../peers/state-parts.ts';
+import type { Snapshot } from './contract.ts';
+import { placeIn, type SnapshotShelf } from './snapshot-shelf.ts';
+
+export interface SnapshotWriting extends ShardPlace {
+  readonly view: StateView;
+  readonly shelf: SnapshotShelf;
+  readonly partBytes: number;
+  readonly timeMs: number;
+  readonly chance: Uint8Array;
+  readonly era: number;
+  /** Called with the bytes so far. It slows the writing down, or ends it by a rejection. */
+  readonly pace: (bytes: number) => Promise<void>;
+}
+
+/** Parts that are being written at once. */
+const WINDOW = 4;
+/** These say something about one store's files, or are stored apart. */
+const OWN_MARKS: ReadonlySet<number> = new Set([
+  SHARD_PART.applied,
+  SHARD_PART.erased,
+  SHARD_PART.replaced,
+  SHARD_PART.configured,
+]);
+
+/** When this resolves the snapshot is whole and durable. Undefined = what is stored is not of the era. */
+export async function writeSnapshot(writing: SnapshotWriting): Promise<Snapshot | undefined> {
+  const { shard, view, shelf, timeMs, chance, pace } = writing;
+  const stored = await view.range({ gte: shardKey(shard, 0), lt: shardKey(shard + 1, 0) });
+  const applied = stored.find(({ key }) => readShardKey(key).part === SHARD_PART.applied);
+  const place = applied && placeIn(applied.value);
+  if (place?.keeper.era !== writing.era) return undefined;
+  const name = shelf.newName(await shelf.find(shard), place.at.index, chance);
+  const carried = stored.filter(({ key }) => !OWN_MARKS.has(readShardKey(key).part));
+  const writes: Promise<void>[] = [];
+  let [parts, bytes] = [0, 0];
+  try {
+    for await (const part of partsOf(writing, carried)) {
+      const written = shelf.writePart({ shard, name }, ++parts, part);
+      // Its failure is met in its turn.
+      written.catch(() => undefined);
+      writes.push(written);
+      bytes += part.length;
+      if (writes.length === WINDOW) await writes.shift();
+      await pace(bytes);
+    }
+    await Promise.all(writes);
+  } catch (error) {
+    // Attempts that fail again and again must not fill media storage. What stays goes with the next snapshot.
+    await Promise.allSettled(writes);
+    await shelf.remove(shard, (other) => other === name).catch(() => undefined);
+    throw error;
+  }
+  const snapshot = { ...place, shard, name, timeMs, parts, bytes };
+  await shelf.finish(snapshot);
+  return snapshot;
+}
+
+async function* partsOf(
+  writing: SnapshotWriting,
+  first: readonly StateEntry[],
+): AsyncGenerator<Uint8Array> {
+  let waiting = [...first];
+  let bytes = 0;
+  for await (const entries of entriesOf(writing.view, writing))
+    for (const entry of entries) {
+      waiting.push(entry);
+      bytes += entry.key.length + entry.value.length;
+      if (bytes < writing.partBytes) continue;
+      yield encodeEntries(waiting);
+      waiting = [];
+      bytes = 0;
+    }
+  if (waiting.length > 0) yield encodeEntries(waiting);
+}

@@ -1,0 +1,321 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { hex } from '../../../core/bytes.ts';
+import { BODY_KIND } from '../../../core/row.ts';
+import type { Index, Term } from '../../../core/ids.ts';
+import { SILENT, type LogFields, type Logger } from '../../../core/observe.ts';
+import { recordSeal } from '../../../storage-engine/log-engines/record-seal.ts';
+import { encodeApplied } from '../flush/shard-meta.ts';
+import { ENGINE_URL, EngineCluster } from '../testing/engine-cluster.ts';
+import { MemorySnapshots } from '../testing/memory-snapshots.ts';
+import { ALL, DIRECT } from '../testing/talk.ts';
+import type { SnapshotLimits } from './contract.ts';
+import { SnapshotShelf, placeIn } from './snapshot-shelf.ts';
+
+const SMALL = { bytesMin: 2000, keptMs: 300, lookMs: 100, partBytes: 1000 } as const;
+const PATIENCE_MS = 60_000;
+
+/** Nodes, their engine and their media storage. */
+class Site {
+  readonly storage = new MemorySnapshots();
+  readonly said: string[] = [];
+  readonly on: EngineCluster;
+  /** As PARLEY_LOG_URL at the next start. */
+  url: string | undefined;
+
+  constructor(nodes: number, limits: Partial<SnapshotLimits>, url: string | undefined) {
+    this.url = url;
+    const note = (message: string, fields?: LogFields): void =>
+      void this.said.push(`${message}: ${String(fields?.['cause'])}`);
+    const log: Logger = { ...SILENT, warn: note, error: note };
+    this.on = new EngineCluster(nodes, {
+      beginsOnEngine: false,
+      log,
+      more: ({ time }) => ({
+        url: this.url,
+        snapshots: this.storage.options({ ...SMALL, ...limits }, (run) => time.soon(run)),
+      }),
+    });
+  }
+
+  static async started(nodes: number, limits = {}, isOwn = false): Promise<Site> {
+    const site = new Site(nodes, limits, isOwn ? undefined : ENGINE_URL);
+    const { cluster } = site.on;
+    await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
+    await site.on.led();
+    return site;
+  }
+
+  /** Of the shard in which Ana writes, in the order of their names. */
+  get files(): string[] {
+    return [...this.storage.files.keys()].filter((name) => name.startsWith(`${this.on.shard}/`)).sort();
+  }
+  get wholes(): string[] {
+    return this.files.filter((name) => name.endsWith('.whole'));
+  }
+  get log(): EngineCluster['logs']['shards'][number] {
+    return this.on.logs.shards[this.on.shard] ?? assert.fail('the engine is not open');
+  }
+
+  until(isSo: () => boolean): Promise<number> {
+    return this.on.cluster.until(isSo, PATIENCE_MS);
+  }
+
+  /** Ana writes until the engine has lost all that it has now. */
+  async sayUntilTrimmed(): Promise<void> {
+    const { last } = this.log;
+    while (this.log.trimmed <= last) {
+      assert.ok(this.on.said < 2000, 'the engine is trimmed');
+      await this.on.say(5);
+      await this.on.cluster.advance(500);
+    }
+    await this.on.cluster.advance(1000);
+  }
+
+  async wipe(replicas: readonly number[], revived = replicas): Promise<void> {
+    const { cluster } = this.on;
+    for (const replica of replicas) {
+      cluster.node(replica).wipe();
+      cluster.kill(replica);
+    }
+    for (const replica of revived) await cluster.revive(replica);
+  }
+
+  heard(words: RegExp): Promise<number> {
+    return this.until(() => this.said.some((line) => words.test(line)));
+  }
+}
+
+function flipped(bytes: Uint8Array | undefined = new Uint8Array(1)): Uint8Array {
+  return bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte));
+}
+
+describe('snapshots of logs on an engine', function () {
+  this.timeout(60_000);
+
+  for (const nodes of [1, 3])
+    it(`bring back ${nodes} that lost everything, with the records behind them`, async () => {
+      const site = await Site.started(nodes);
+      await site.sayUntilTrimmed();
+      assert.equal(site.wholes.length, 1);
+      assert.ok(site.files.length > 3);
+      await site.on.say(2);
+      await site.wipe([1, 2, 3].slice(0, nodes));
+      await site.on.agree();
+      assert.deepEqual(site.said.filter((line) => /snapshot/.test(line)), []);
+    });
+
+  it('let one empty node of three serve alone', async () => {
+    const site = await Site.started(3);
+    await site.sayUntilTrimmed();
+    await site.wipe([1, 2, 3], [2]);
+    await site.on.agree();
+  });
+
+  it('are taken by a node whose place in the engine was trimmed while it was away', async () => {
+    const site = await Site.started(3);
+    const { cluster } = site.on;
+    await site.on.say(3);
+    cluster.kill(3);
+    await site.sayUntilTrimmed();
+    for (const other of [1, 2]) cluster.kill(other);
+    await cluster.revive(3);
+    await site.on.agree();
+    assert.ok(cluster.restarts > 0);
+  });
+
+  it('hold what was written before a move, which the engine never had', async () => {
+    const site = await Site.started(3, {}, true);
+    await site.on.say(5);
+    await site.on.cluster.advance(2000);
+    assert.equal(site.storage.calls, 0);
+    await site.on.move(ENGINE_URL);
+    const reports = () => site.on.present.flatMap(({ store }) => store.report().shards);
+    await site.until(() => reports().filter(({ hasSnapshot }) => hasSnapshot).length === 2);
+    await site.on.say(1);
+    site.url = ENGINE_URL;
+    await site.wipe([1, 2, 3]);
+    await site.on.agree();
+  });
+
+  it('go, with the records, after a move back', async () => {
+    const site = await Site.started(3, {}, true);
+    await site.on.move(ENGINE_URL);
+    await site.sayUntilTrimmed();
+    await site.on.move(undefined);
+    await site.until(() => site.storage.files.size === 0);
+    assert.deepEqual(site.on.logs.shards.flatMap(({ records }) => records), []);
+    await site.on.agree();
+  });
+
+  it('are not taken by a voter that lost its disk after a move back: it would help to elect who lacks messages', async () => {
+    const site = await Site.started(3, { keptMs: 3_600_000 }, true);
+    const { on } = site;
+    await on.move(ENGINE_URL);
+    await site.until(() => site.wholes.length > 0);
+    await on.move(undefined);
+    await on.agree();
+    on.cluster.kill(3);
+    await on.say(3);
+    on.cluster.kill(1);
+    site.url = ENGINE_URL;
+    await site.wipe([2], [2, 3]);
+    await site.heard(/its log has left the engine/);
+    await on.cluster.advance(5000);
+    assert.equal(on.leader, 0);
+    await on.cluster.revive(1);
+    await on.agree();
+  });
+
+  it('and the engine lose deleted text in time, though nobody writes any more', async () => {
+    const ageMs = 20_000;
+    const site = await Site.started(1, { bytesMin: 1 << 30, ageMs });
+    const { on } = site;
+    const seal = recordSeal(new Uint8Array(32).fill(3), new Uint8Array(16).fill(5));
+    const secret = 'what Ana regrets';
+    const holds = (bytes: Uint8Array | undefined): boolean => Buffer.from(bytes ?? []).includes(secret);
+    const places = (): boolean[] => [
+      site.log.records.some(({ shard, bytes }) => holds(seal.open(shard, bytes.slice()))),
+      [...site.storage.files.values()].some(holds),
+    ];
+    await on.say(1, { text: secret });
+    await site.until(() => places()[1] === true);
+    await on.say(1, { text: secret });
+    for (const target of [1, 2]) await on.say(1, { bodyKind: BODY_KIND.delete, target });
+    assert.deepEqual(places(), [true, true]);
+    await on.cluster.advance(ageMs + 2000);
+    assert.deepEqual(places(), [false, false]);
+    // Then it rests.
+    const { files } = site;
+    await on.cluster.advance(2 * ageMs);
+    assert.deepEqual(site.files, files);
+  });
+
+  it('cost no send, and the engine keeps everything, while media storage is away', async () => {
+    const site = await Site.started(1);
+    site.storage.isAway = true;
+    await site.on.say(40);
+    await site.on.cluster.advance(12_000);
+    assert.equal(site.log.trimmed, 0);
+    assert.equal(site.said.filter((line) => /not kept up.*media storage is away/.test(line)).length, 2);
+    const failing = () => site.on.cluster.node(1).store.peerCounts.snapshots?.failing;
+    assert.equal(failing(), 2);
+    site.storage.isAway = false;
+    await site.sayUntilTrimmed();
+    await site.until(() => failing() === 0);
+  });
+
+  it('one that rots before it is read back is replaced, and nothing is trimmed for it', async () => {
+    const site = await Site.started(1, { keptMs: 3000 });
+    await site.on.cluster.advance(6000);
+    await site.on.say(40);
+    await site.until(() => site.wholes.length === 2);
+    const { trimmed } = site.log;
+    const part = site.wholes[1]?.replace('whole', '2') ?? '';
+    site.storage.files.set(part, flipped(site.storage.files.get(part)));
+    await site.heard(new RegExp(`of no use.*memory/${part} is damaged`));
+    assert.equal(site.log.trimmed, trimmed);
+    await site.until(() => !site.files.includes(part));
+    await site.wipe([1]);
+    await site.on.agree();
+  });
+
+  it('the older one is taken while the engine still has all behind it', async () => {
+    const site = await Site.started(1, { keptMs: 3000 });
+    await site.on.cluster.advance(6000);
+    await site.on.say(40);
+    await site.until(() => site.wholes.length === 2);
+    const part = site.wholes[1]?.replace('whole', '3') ?? '';
+    site.storage.files.set(part, flipped(site.storage.files.get(part)));
+    await site.wipe([1]);
+    await site.on.agree();
+    await site.heard(new RegExp(`an older snapshot is taken.*${part} is damaged`));
+  });
+
+  const SPOILED: Readonly<Record<string, (files: Map<string, Uint8Array>, part: string) => void>> = {
+    'is damaged': (files, part) => files.set(part, flipped(files.get(part))),
+    'is missing': (files, part) => files.delete(part),
+    'is another file': (files, part) => files.set(part, files.get(part.replace(/2$/, '1')) ?? assert.fail()),
+  };
+  for (const [words, spoil] of Object.entries(SPOILED))
+    it(`a part that ${words} is named, and nothing is served until it is back`, async () => {
+      const site = await Site.started(1);
+      await site.sayUntilTrimmed();
+      const { files } = site.storage;
+      const part = site.wholes[0]?.replace('whole', '2') ?? '';
+      const sound = files.get(part) ?? assert.fail();
+      spoil(files, part);
+      await site.wipe([1]);
+      await site.heard(new RegExp(`cannot come from its snapshot.*memory/${part} ${words}`));
+      await site.on.cluster.advance(12_000);
+      assert.equal(site.on.leader, 0);
+      files.set(part, sound);
+      await site.on.agree();
+    });
+
+  it('that are all gone are named, and a node that has the shard writes new ones', async () => {
+    const site = await Site.started(3);
+    await site.sayUntilTrimmed();
+    site.on.cluster.kill(1);
+    await site.wipe([2, 3], [2]);
+    site.storage.files.clear();
+    await site.heard(/waits for a snapshot.*memory\/\d holds none/);
+    await site.on.cluster.revive(1);
+    await site.on.agree();
+    await site.until(() => site.wholes.length === 1);
+  });
+
+  it('a power cut in the middle of taking one leaves nothing that is served', async () => {
+    const site = await Site.started(1);
+    await site.sayUntilTrimmed();
+    const { cluster } = site.on;
+    await site.wipe([1]);
+    let batches = 0;
+    for (let cutAt = 3; cutAt < 12; cutAt += 2) {
+      const { medium } = cluster.node(1);
+      batches = 0;
+      medium.faults = { beforeWrite: () => void (++batches === cutAt && assert.fail('no power')) };
+      await site.until(() => batches >= cutAt || site.on.leader !== 0);
+      medium.faults = {};
+      cluster.kill(1);
+      cluster.node(1).fatal = undefined;
+      await cluster.revive(1);
+    }
+    await site.on.agree();
+  });
+
+  it('are what is left to recover when the engine has lost everything too', async () => {
+    const site = await Site.started(1);
+    await site.sayUntilTrimmed();
+    const node = site.on.cluster.node(1);
+    await site.wipe([1], []);
+    for (const log of site.on.logs.shards) Object.assign(log, { records: [], trimmed: 0, last: 0 });
+    await site.on.cluster.revive(1);
+    await site.heard(/the log engine has lost/);
+    assert.equal(site.log.last, 0);
+    await node.renew();
+    await node.beginEpoch(1_800_000_000, true);
+    await site.on.cluster.revive(1);
+    await site.on.led();
+    assert.ok((await site.on.cluster.settled(node.store.reads.rows(DIRECT, ALL))).length >= 5);
+  });
+
+  it('keep their form', async () => {
+    const storage = new MemorySnapshots();
+    const shelf = new SnapshotShelf(storage.options());
+    const name = shelf.newName({ snapshots: [], faults: [], paths: [] }, 7, Uint8Array.of(1, 2, 3, 4));
+    const configuration = { voters: [], outgoing: [], learners: [] };
+    const at = { index: 7 as Index, term: 1 as Term, configuration };
+    const applied = encodeApplied({ at, stampMs: 9 });
+    await shelf.writePart({ shard: 9, name }, 1, Uint8Array.of(0xee));
+    await shelf.finish({ shard: 9, name, timeMs: 5, parts: 1, bytes: 1, ...placeIn(applied) });
+    const path = '9/0000000000000007-000001-01020304';
+    const inside = (end: string): string => hex(storage.files.get(path + end)?.subarray(4) ?? assert.fail());
+    const named = hex(Buffer.from(path));
+    assert.equal(inside('.1'), `0124000000${named}2e31ee`);
+    assert.equal(
+      inside('.whole'),
+      `0128000000${named}2e77686f6c6505000000000000000100000001000000000000001f000000${hex(applied)}`,
+    );
+  });
+});

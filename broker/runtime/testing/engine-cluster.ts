@@ -1,0 +1,140 @@
+/** Stores beside an engine in memory, and Ana as a client that sends each message until it is acknowledged. */
+import assert from 'node:assert/strict';
+import { RECORD } from '../../../core/record.ts';
+import { seededRandom } from '../../../core/testing/seeded-random.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
+import {
+  MemoryLogs,
+  type MemoryLogEngine,
+} from '../../../storage-engine/log-engines/memory-log-engine.ts';
+import { recordSeal } from '../../../storage-engine/log-engines/record-seal.ts';
+import { isEngineEra } from '../../consensus/keeper.ts';
+import type { EngineOptions } from '../log/engine-lines.ts';
+import { DIRECT, hello } from './talk.ts';
+import { TestCluster } from './test-cluster.ts';
+import type { TestNode, TestNodeOptions } from './test-node.ts';
+
+export const ENGINE_URL = 'memory://logs';
+const PATIENCE_MS = 60_000;
+
+interface EngineClusterOptions extends Omit<TestNodeOptions, 'cluster' | 'engines'> {
+  /** As with the setting. Else the shards begin on their own logs. */
+  readonly beginsOnEngine: boolean;
+  readonly isWeak?: boolean;
+  readonly more?: (node: TestNode) => Partial<EngineOptions>;
+}
+
+export class EngineCluster {
+  readonly cluster: TestCluster;
+  readonly logs: MemoryLogs;
+  /** Each node's newest end of the engine. */
+  readonly ends: Map<TestNode, MemoryLogEngine> = new Map();
+  /** The number of Ana's last message that was acknowledged. */
+  said = 0;
+
+  constructor(replicas: number, options: EngineClusterOptions) {
+    const time = new VirtualTime();
+    const { isWeak = false, seed = 1 } = options;
+    this.logs = new MemoryLogs({ timers: time, random: seededRandom(seed), isWeak });
+    this.cluster = new TestCluster(replicas, {
+      limits: { shards: 2 },
+      ...options,
+      engines: (node) => ({
+        ...this.#enginesOf(node, options.beginsOnEngine),
+        ...options.more?.(node),
+      }),
+    });
+    this.cluster.times.push(time);
+  }
+
+  #enginesOf(node: TestNode, hasSetting: boolean): EngineOptions {
+    // The engine would wake what is left of the node's last life.
+    void this.ends.get(node)?.close();
+    return {
+      url: hasSetting ? ENGINE_URL : undefined,
+      open: () => {
+        const end = this.logs.connect(node.time);
+        this.ends.set(node, end);
+        return end;
+      },
+      seal: recordSeal(new Uint8Array(32).fill(3), new Uint8Array(16).fill(5)),
+    };
+  }
+
+  static async started(replicas: number, options: EngineClusterOptions): Promise<EngineCluster> {
+    const started = new EngineCluster(replicas, options);
+    const { cluster } = started;
+    await Promise.all(cluster.nodes.map((node) => node.until(node.store.recover())));
+    await started.led();
+    return started;
+  }
+
+  get shard(): number {
+    return this.cluster.node(1).store.map.shardOf(DIRECT);
+  }
+
+  /** The replica that leads Ana's direct. */
+  get leader(): number {
+    return this.cluster.leaders()[this.shard] ?? 0;
+  }
+
+  get present(): readonly TestNode[] {
+    return this.cluster.nodes.filter((_, i) => !this.cluster.away.has(i + 1));
+  }
+
+  /** Returns how long it took until every shard had a leader. */
+  led(): Promise<number> {
+    const { cluster } = this;
+    return cluster.until(() => cluster.leaders().every((one) => one !== undefined), PATIENCE_MS);
+  }
+
+  /** Each message must get the sequence of its number: none before it was lost or doubled. */
+  async say(count: number, more?: Parameters<typeof hello>[1]): Promise<void> {
+    const { cluster } = this;
+    for (const last = this.said + count; this.said < last; ) {
+      await cluster.until(() => this.leader !== 0, PATIENCE_MS);
+      const node = cluster.node(this.leader);
+      const { store } = node;
+      const gateway = node.gateway();
+      const request = gateway.command(hello(this.said + 1, more));
+      const isOver = (): boolean => gateway.answer(request) !== undefined || node.store !== store;
+      await cluster.until(isOver, PATIENCE_MS);
+      gateway.link.close();
+      const answer = gateway.answer(request);
+      if (answer?.kind === RECORD.error)
+        assert.match(gateway.refused(request).reason, /NOT_LEADER|UNKNOWN|SHARD_UNAVAILABLE/);
+      else if (answer !== undefined) assert.equal(gateway.committed(request).sequence, ++this.said);
+    }
+  }
+
+  /** One round of what `parley log move` repeats. */
+  askToMove(url: string | undefined): void {
+    for (const { store } of this.present) store.engines.move(url).catch(() => undefined);
+  }
+
+  /** Ends when every node that is there knows all shards as moved, and they have leaders. */
+  async move(url: string | undefined): Promise<void> {
+    const hasArrived = ({ store }: TestNode): boolean =>
+      store.units.every(({ log }) => isEngineEra(log.keeper.era) === (url !== undefined));
+    for (let round = 0; !this.present.every(hasArrived); round++) {
+      assert.ok(round < 600, 'the move ends');
+      this.askToMove(url);
+      await this.cluster.advance(100);
+    }
+    await this.led();
+  }
+
+  /** All that was acknowledged is there, no node has failed, and all have come to the same state. */
+  async agree(): Promise<void> {
+    const { cluster } = this;
+    await this.say(1);
+    const states = (): Set<string> =>
+      new Set(this.present.map(({ store }) => store.units.map((u) => u.shard.applied).join()));
+    await cluster.until(() => states().size === 1, PATIENCE_MS);
+    for (const { fatal, store } of this.present) {
+      assert.equal(fatal, undefined);
+      assert.equal(store.peerCounts.differences, 0);
+      assert.ok(store.units.every(({ shard }) => !shard.hasFailed));
+    }
+  }
+}

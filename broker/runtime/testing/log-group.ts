@@ -1,0 +1,105 @@
+/** The replicas of one shard as bare logs, driven as a store's loop drives them. Their disks take no time. */
+import type { Index, ReplicaId, Term } from '../../../core/ids.ts';
+import { seededRandom } from '../../../core/testing/seeded-random.ts';
+import { VirtualTime } from '../../../core/testing/virtual-time.ts';
+import { FrameWriter } from '../../../storage-engine/wal/frame.ts';
+import type { Message } from '../../consensus/message.ts';
+import type { RaftShardLog, RaftShardLogOptions } from '../log/raft-shard-log.ts';
+import type { LoggedEntry } from '../log/shard-log.ts';
+import { KEPT_LOG_BYTES, LAN_TICKS } from '../store-options.ts';
+
+export const UNCOMMITTED_BYTES_MAX: number = 4 * 1024 * 1024;
+const STEP_MS = 5;
+
+export interface GroupMember {
+  readonly id: ReplicaId;
+  readonly log: RaftShardLog;
+  readonly applied: LoggedEntry[];
+  /** By context; undefined = refused. */
+  readonly reads: Map<number, number | undefined>;
+  /** What `leadershipChanged` said. */
+  readonly terms: number[];
+  isApplying: boolean;
+}
+
+/** `isDeaf` says whether the replica is to hear nothing that it has not asked for. */
+export type NewLog = (options: RaftShardLogOptions, isDeaf: () => boolean) => RaftShardLog;
+
+export class LogGroup {
+  readonly time: VirtualTime = new VirtualTime();
+  readonly members: GroupMember[] = [];
+  /** They hear no other replica, and none hears them. */
+  readonly deaf: Set<ReplicaId> = new Set();
+  readonly #underWay: Message[] = [];
+
+  start(replicas: number, newLog: NewLog): this {
+    const voters = Array.from({ length: replicas }, (_, i) => (i + 1) as ReplicaId);
+    for (const id of voters) this.members.push(this.#member(id, voters, newLog));
+    this.time.every(LAN_TICKS.tickMs, () => this.members.forEach(({ log }) => log.tick()));
+    this.time.every(STEP_MS, () => this.#turn());
+    for (const { log } of this.members) log.campaign();
+    return this;
+  }
+
+  async until(isSo: () => boolean): Promise<void> {
+    for (let passed = 0; !isSo(); passed += STEP_MS) {
+      if (passed > 30_000) throw new Error('not so after 30 s');
+      await this.time.advance(STEP_MS);
+    }
+  }
+
+  /** Among those that hear. */
+  async owner(): Promise<GroupMember> {
+    for (;;) {
+      const owner = this.members.find(({ id, log }) => log.isReady && !this.deaf.has(id));
+      if (owner !== undefined) return owner;
+      await this.until(() => this.members.some(({ id, log }) => log.isReady && !this.deaf.has(id)));
+    }
+  }
+
+  #member(id: ReplicaId, voters: readonly ReplicaId[], newLog: NewLog): GroupMember {
+    const [index, term] = [0 as Index, 0 as Term];
+    const random = seededRandom(id);
+    const reads = new Map<number, number | undefined>();
+    const terms: number[] = [];
+    const options: RaftShardLogOptions = {
+      ...LAN_TICKS,
+      shard: 0,
+      id,
+      random: () => random.unit(),
+      uncommittedBytesMax: UNCOMMITTED_BYTES_MAX,
+      keptBytes: KEPT_LOG_BYTES,
+      restored: {
+        hard: { term, vote: 0 as ReplicaId, commit: index },
+        snapshot: { index, term, configuration: { voters, outgoing: [], learners: [] } },
+        entries: [],
+        applied: index,
+        isSuspect: false,
+      },
+      events: {
+        read: (context, at) => void reads.set(context, at),
+        leadershipChanged: (leaderTerm) => void terms.push(leaderTerm),
+      },
+      send: (_, messages) => void this.#underWay.push(...messages),
+      sendState: () => undefined,
+      became: () => undefined,
+    };
+    const log = newLog(options, () => this.deaf.has(id));
+    return { id, log, applied: [], reads, terms, isApplying: true };
+  }
+
+  #turn(): void {
+    for (const message of this.#underWay.splice(0))
+      if (!this.deaf.has(message.from) && !this.deaf.has(message.to))
+        this.members[message.to - 1]?.log.step(message);
+    for (const { log, applied, isApplying } of this.members) {
+      if (log.hasEffects()) log.collect(new FrameWriter());
+      log.submitted();
+      log.landed();
+      log.persisted();
+      while (isApplying && applied.length < log.committed)
+        applied.push(log.entry(applied.length + 1));
+      log.applied(applied.length);
+    }
+  }
+}

@@ -1,0 +1,73 @@
+/** Media storage in memory, for the snapshots of tests and of the simulator. */
+import { crc32 } from 'node:zlib';
+import { ByteWriter, u32At } from '../../../core/bytes.ts';
+import { ParleyError } from '../../../core/errors.ts';
+import {
+  SNAPSHOT_LIMITS,
+  type SnapshotFiles,
+  type SnapshotLimits,
+  type SnapshotOptions,
+  type SnapshotSeal,
+} from '../snapshots/contract.ts';
+
+type Later = (run: () => void) => void;
+
+/** Finds damage as the real one does, and takes no chance: a seed stays one history. */
+const CHECKSUM_SEAL: SnapshotSeal = {
+  wrap: (bytes) => new ByteWriter(4 + bytes.length).u32(crc32(bytes)).raw(bytes).finish(),
+  unwrap: (sealed) => {
+    if (u32At(sealed, 0) !== crc32(sealed.subarray(4)))
+      throw new RangeError('not as it was sealed');
+    return sealed.slice(4);
+  },
+};
+
+/** It outlives the nodes. */
+export class MemorySnapshots {
+  readonly files: Map<string, Uint8Array> = new Map();
+  isAway = false;
+  calls = 0;
+  /** Written, and not durable yet. */
+  readonly #unsettled = new Set<string>();
+
+  /** A node's end. Each call is done, and then answered, when `later` says so. */
+  options(limits: Partial<SnapshotLimits> = {}, later: Later = queueMicrotask): SnapshotOptions {
+    const call = async <T>(work: () => T): Promise<T> => {
+      this.calls++;
+      await new Promise<void>((done) => later(done));
+      if (this.isAway) throw new ParleyError('BACKEND_UNAVAILABLE', 'media storage is away');
+      const result = work();
+      await new Promise<void>((done) => later(done));
+      return result;
+    };
+    const names = (): string[] => [...this.files.keys()];
+    const own = new Set<string>();
+    const files: SnapshotFiles = {
+      label: 'memory',
+      read: (name) => call(() => this.files.get(name)),
+      write: (name, bytes) =>
+        call(() => {
+          this.files.set(name, bytes);
+          this.#unsettled.add(name);
+          own.add(name);
+        }),
+      settle: () =>
+        call(() => {
+          for (const name of own) this.#unsettled.delete(name);
+          own.clear();
+        }),
+      remove: (name) => call(() => void this.files.delete(name)),
+      list: async function* (folder) {
+        for (const name of await call(names)) if (name.startsWith(`${folder}/`)) yield { name };
+      },
+    };
+    const ours = { areOurs: () => call(() => true), makeOurs: () => call(() => undefined) };
+    return { ...SNAPSHOT_LIMITS, ...limits, ...ours, files, seal: CHECKSUM_SEAL };
+  }
+
+  /** The power of media storage is cut: what was not settled is gone. */
+  crash(): void {
+    for (const name of this.#unsettled) this.files.delete(name);
+    this.#unsettled.clear();
+  }
+}

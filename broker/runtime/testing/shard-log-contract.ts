@@ -1,0 +1,132 @@
+/** What shard-log.ts promises, as a suite that each implementation runs. */
+import assert from 'node:assert/strict';
+import { it } from 'mocha';
+import { UNCOMMITTED_BYTES_MAX, type GroupMember, type LogGroup } from './log-group.ts';
+
+/** Each has other bytes. */
+function payloads(from: number, count: number, bytes = 8): Uint8Array[] {
+  return Array.from({ length: count }, (_, i) => new Uint8Array(bytes).fill(from + i));
+}
+
+function commandsOf({ applied }: GroupMember): (number | undefined)[] {
+  return applied.filter(({ kind }) => kind === 'command').map(({ payload }) => payload.at(-1));
+}
+
+/** Returns the index of the last. */
+async function commit(group: LogGroup, owner: GroupMember, batch: Uint8Array[]): Promise<number> {
+  const appended = owner.log.append(batch);
+  assert.ok(appended.ok);
+  const last = appended.first + batch.length - 1;
+  await group.until(() => owner.applied.length >= last);
+  assert.deepEqual(
+    owner.applied.slice(appended.first - 1, last),
+    batch.map((payload, i) => {
+      return { index: appended.first + i, term: appended.term, kind: 'command', payload };
+    }),
+  );
+  return last;
+}
+
+async function agree(group: LogGroup, owner: GroupMember): Promise<void> {
+  const { length } = owner.applied;
+  await group.until(() => group.members.every(({ applied }) => applied.length >= length));
+  for (const { applied } of group.members)
+    assert.deepEqual(applied.slice(0, length), owner.applied.slice(0, length));
+}
+
+export function shardLogContract(start: (replicas: number) => LogGroup): void {
+  for (const replicas of [1, 3]) {
+    it(`commits what is appended once, in order, at the named indexes (${replicas})`, async () => {
+      const group = start(replicas);
+      const owner = await group.owner();
+      for (let from = 1; from < 200; from += 2) await commit(group, owner, payloads(from, 2));
+      assert.deepEqual(
+        commandsOf(owner),
+        payloads(1, 200).map(([first]) => first),
+      );
+      await agree(group, owner);
+    });
+
+    it(`is ready, and reads, only once its claim is applied (${replicas})`, async () => {
+      const group = start(replicas);
+      for (const member of group.members) member.isApplying = false;
+      await group.until(() => group.members.some(({ log }) => log.committed > 0));
+      assert.ok(group.members.every(({ log }) => !log.isReady && !log.readIndex(1)));
+      for (const member of group.members) member.isApplying = true;
+      const { applied, terms } = await group.owner();
+      assert.ok(applied.some(({ kind, term }) => kind === 'claim' && term === terms.at(-1)));
+    });
+
+    it(`names for a read an index with all that was committed before (${replicas})`, async () => {
+      const group = start(replicas);
+      const owner = await group.owner();
+      const last = await commit(group, owner, payloads(1, 3));
+      assert.ok(owner.log.readIndex(7));
+      assert.equal(owner.reads.size, 0);
+      await group.until(() => owner.reads.has(7));
+      assert.ok((owner.reads.get(7) ?? 0) >= last);
+    });
+  }
+  ofSeveral(start);
+  ofMuch(start);
+}
+
+function ofSeveral(start: (replicas: number) => LogGroup): void {
+  it('takes neither entries nor reads where another owns it', async () => {
+    const group = start(3);
+    const owner = await group.owner();
+    const others = group.members.filter((member) => member !== owner);
+    await group.until(() => others.every(({ log }) => log.isFollowing));
+    for (const { log } of others) {
+      assert.deepEqual(log.append(payloads(1, 1)), { ok: false, why: 'not_owner' });
+      assert.equal(log.readIndex(1), false);
+    }
+  });
+
+  it('keeps what was committed under the next owner, and nothing that the last one added since', async () => {
+    const group = start(3);
+    const old = await group.owner();
+    await commit(group, old, payloads(1, 3));
+    group.deaf.add(old.id);
+    const next = await group.owner();
+    assert.ok((next.terms.at(-1) ?? 0) > (old.applied.at(-1)?.term ?? Infinity));
+    old.log.append(payloads(99, 1));
+    await commit(group, next, payloads(4, 2));
+    await group.time.advance(500);
+    group.deaf.clear();
+    await agree(group, next);
+    assert.deepEqual(commandsOf(old), [1, 2, 3, 4, 5]);
+    assert.ok(old.terms.includes(0));
+  });
+
+  it('serves no read by an owner that has yet to learn of the next', async () => {
+    const group = start(3);
+    const old = await group.owner();
+    await commit(group, old, payloads(1, 1));
+    // Its process stands still, so that it does not give up by itself.
+    const tick = old.log.tick.bind(old.log);
+    old.log.tick = () => undefined;
+    group.deaf.add(old.id);
+    await commit(group, await group.owner(), payloads(2, 1));
+    assert.ok(old.log.readIndex(7));
+    await group.time.advance(1000);
+    assert.equal(old.reads.has(7), false);
+    old.log.tick = tick;
+    group.deaf.clear();
+    await group.until(() => old.reads.has(7));
+    assert.equal(old.reads.get(7), undefined);
+  });
+}
+
+function ofMuch(start: (replicas: number) => LogGroup): void {
+  it('takes a large batch whole, and refuses whole what goes beyond its bound', async () => {
+    const group = start(1);
+    const owner = await group.owner();
+    const bytes = UNCOMMITTED_BYTES_MAX / 16;
+    const taken = commit(group, owner, payloads(1, 14, bytes));
+    assert.deepEqual(owner.log.append(payloads(50, 3, bytes)), { ok: false, why: 'overloaded' });
+    await taken;
+    await commit(group, owner, payloads(15, 1));
+    assert.equal(commandsOf(owner).length, 15);
+  });
+}

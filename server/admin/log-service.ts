@@ -1,0 +1,201 @@
+/** What admin.v1 answers about who keeps the shards' logs, and the move from one keeper to the other. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isEngineEra } from '../../broker/consensus/keeper.ts';
+import type { EngineReport } from '../../broker/runtime/log/engine-lines.ts';
+import type { ShardReport, StoreReport } from '../../broker/runtime/peers/store-report.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import type { Fields, Plain } from '../../proto/codec.ts';
+import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts';
+import { brokerNodes } from '../config.ts';
+import type { Config } from '../config-table.ts';
+import { isLogUrl, shownLogUrl } from '../open-log-engine.ts';
+import { mustHaveSnapshotPlace } from '../snapshots/snapshot-place.ts';
+import type { AdminCalls, AdminHandlers } from './admin-calls.ts';
+import type { Trouble } from './troubles.ts';
+
+export interface LogsOfOperator {
+  report(): Promise<StoreReport>;
+  engineReport(): Promise<EngineReport | undefined>;
+  /** `url` undefined = back to the own logs. */
+  stepLogMove(url: string | undefined, isCheck: boolean): Promise<void>;
+}
+
+interface LogServiceParts {
+  readonly config: Config;
+  /** Refuses while the node starts. */
+  readonly store: () => LogsOfOperator;
+  readonly callsOf: (node: number) => AdminCalls;
+}
+
+/** Within the time that the operator's command waits for an answer. */
+const MOVE_MS = 30_000;
+const STEP_MS = 200;
+
+export class LogService {
+  readonly #parts: LogServiceParts;
+
+  constructor(parts: LogServiceParts) {
+    this.#parts = parts;
+  }
+
+  readonly getLogs: AdminHandlers['getLogs'] = ({ own }) => (own ? this.#own() : this.#all());
+
+  readonly stepLogMove: AdminHandlers['stepLogMove'] = async ({ url, check }) => {
+    const { config, store } = this.#parts;
+    if (url !== '') {
+      mustBeLogUrl(url);
+      mustHaveSnapshotPlace(config);
+    }
+    await store().stepLogMove(url === '' ? undefined : url, check);
+    return this.#own();
+  };
+
+  /** Each shard moves by itself and is whole on either side, so a move that breaks off is simply asked for again. */
+  readonly moveLogs: AdminHandlers['moveLogs'] = async ({ url }) => {
+    const { config, callsOf } = this.#parts;
+    if (url !== '') mustBeLogUrl(url);
+    const checked = new Set<number>();
+    for (const untilMs = performance.now() + MOVE_MS; ; await sleep(STEP_MS)) {
+      await this.#check(url, checked);
+      const logs = await this.#all();
+      const arrived = logs.nodes.flatMap((one) => (url === '' ? one.ledOnOwn : one.ledOnEngine));
+      const missing = logs.shards - new Set(arrived).size;
+      if (logs.shards > 0 && missing === 0) return logs;
+      if (performance.now() > untilMs) throw notMoved(missing, logs);
+      // A node that ends meanwhile leaves its shards to others, which are asked in the next round.
+      const nodes = brokerNodes(config).filter((node) => checked.has(node));
+      await Promise.allSettled(nodes.map((node) => callsOf(node).stepLogMove({ url })));
+    }
+  };
+
+  /** For `parley doctor`. */
+  async troubles(): Promise<readonly Trouble[]> {
+    const { config, store } = this.#parts;
+    const [{ shards }, engine] = await Promise.all([store().report(), store().engineReport()]);
+    return logTroubles(shards, engine, !config.logUrl.isEmpty());
+  }
+
+  /** Refuses if a node that is there could not follow: this one first, whose refusal is the most exact. */
+  async #check(url: string, checked: Set<number>): Promise<void> {
+    const { config, callsOf } = this.#parts;
+    const nodes = brokerNodes(config).filter((node) => !checked.has(node));
+    for (const node of nodes.toSorted((a, b) => +(b === config.nodeId) - +(a === config.nodeId))) {
+      try {
+        await callsOf(node).stepLogMove({ url, check: true });
+        checked.add(node);
+      } catch (error) {
+        const report = await callsOf(node)
+          .getNode({})
+          .catch(() => undefined);
+        const { reason, message } = toParleyError(error);
+        // One that is away, or starts, learns of the move from the others.
+        if (report !== undefined && report.replicas.length > 0)
+          throw new ParleyError(reason, `node ${node} cannot follow this move: ${message}`);
+      }
+    }
+  }
+
+  async #own(): Promise<Fields<Logs>> {
+    const { config, store } = this.#parts;
+    const [{ shards }, engine] = await Promise.all([store().report(), store().engineReport()]);
+    const led = shards.filter(({ isLeading }) => isLeading);
+    const onEngine = led.filter(({ era }) => isEngineEra(era));
+    const node: Fields<NodeLogs> = {
+      node: config.nodeId,
+      engine: engine === undefined ? '' : shownLogUrl(engine.url),
+      acknowledges: engine?.durability?.promise,
+      warnings: engine?.durability?.warnings,
+      trouble: engine?.trouble,
+      ledOnOwn: numbersOf(led.filter(({ era }) => !isEngineEra(era))),
+      ledOnEngine: numbersOf(onEngine),
+      withoutSnapshot: numbersOf(onEngine.filter(({ hasSnapshot }) => !hasSnapshot)),
+      hasSetting: !config.logUrl.isEmpty(),
+    };
+    return { shards: shards.length, nodes: [node] };
+  }
+
+  async #all(): Promise<Plain<Logs>> {
+    const { config, callsOf } = this.#parts;
+    const answers = await Promise.all(
+      brokerNodes(config).map((node) =>
+        callsOf(node)
+          .getLogs({ own: true })
+          .catch((error: unknown) => ({
+            shards: 0,
+            nodes: [{ ...SILENT, node, unreachable: toParleyError(error).message }],
+          })),
+      ),
+    );
+    return {
+      shards: Math.max(...answers.map(({ shards }) => shards)),
+      nodes: answers.flatMap(({ nodes }) => nodes),
+    };
+  }
+}
+
+const SILENT: Omit<Plain<NodeLogs>, 'node' | 'unreachable'> = {
+  engine: '',
+  acknowledges: '',
+  warnings: [],
+  trouble: '',
+  ledOnOwn: [],
+  ledOnEngine: [],
+  withoutSnapshot: [],
+  hasSetting: false,
+};
+
+export function logTroubles(
+  shards: readonly Pick<ShardReport, 'engineState' | 'isAbsent'>[],
+  engine: EngineReport | undefined,
+  hasSetting: boolean,
+): readonly Trouble[] {
+  const count = (state: ShardReport['engineState']): number =>
+    shards.filter(({ engineState }) => engineState === state).length;
+  const found: Trouble[] = (engine?.durability?.warnings ?? []).map((advice) => ({
+    what: 'uses a log engine that can lose what it has acknowledged',
+    advice,
+  }));
+  if (engine?.trouble !== undefined)
+    found.push({
+      what: `cannot use the log engine: ${engine.trouble}`,
+      advice: 'start the engine, or correct PARLEY_LOG_URL; sends go on by themselves',
+    });
+  if (count('lost') > 0)
+    found.push({
+      what: `has messages of ${count('lost')} shards that the log engine has lost`,
+      advice: 'put the engine’s data back, or stop all nodes and leave it with parley recover',
+    });
+  if (count('lacking') > 0)
+    found.push({
+      what: `lacks more of ${count('lacking')} shards than the log engine holds`,
+      advice: 'start another node that holds them, or see that the snapshots can be read',
+    });
+  if (hasSetting && engine === undefined && shards.some(({ isAbsent }) => !isAbsent))
+    found.push({
+      what: 'has PARLEY_LOG_URL, but keeps its logs itself',
+      advice: 'move them with parley log move --to <url>, or take the setting away',
+    });
+  return found;
+}
+
+function numbersOf(shards: readonly ShardReport[]): number[] {
+  return shards.map(({ shard }) => shard);
+}
+
+function mustBeLogUrl(url: string): void {
+  if (!isLogUrl(url))
+    throw new ParleyError(
+      'BAD_FIELD',
+      'logs go to own, to postgres://user:password@host/database or to kafka://host/prefix; in a password write / ? # @ % as %2F %3F %23 %40 %25',
+    );
+}
+
+function notMoved(missing: number, { shards, nodes }: Plain<Logs>): ParleyError {
+  const causes = nodes.flatMap(({ node, unreachable, trouble }) =>
+    unreachable === '' && trouble === '' ? [] : [`node ${node}: ${unreachable || trouble}`],
+  );
+  return new ParleyError(
+    'SHARD_UNAVAILABLE',
+    `${missing} of ${shards} shards have not arrived${causes.length === 0 ? '' : ` (${causes.join('; ')})`}. A shard moves only while most of its nodes are there and keep up. Nothing is lost: give the same command again`,
+  );
+}

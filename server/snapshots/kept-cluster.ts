@@ -1,0 +1,66 @@
+/**
+ * The cluster's identity (cluster.ts) beside its snapshots, sealed, in the file `cluster`: when all nodes have lost
+ * their disks, it is the only copy. It also keeps two clusters from taking each other's snapshots for their own.
+ */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { SnapshotOptions } from '../../broker/runtime/snapshots/contract.ts';
+import { text, utf8 } from '../../core/bytes.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { CLUSTER_FILE } from '../cluster.ts';
+
+interface KeptClusterParts extends Pick<SnapshotOptions, 'files' | 'seal'> {
+  readonly dataDir: string;
+}
+
+const NAME = 'cluster';
+
+export class KeptCluster {
+  readonly #parts: KeptClusterParts;
+
+  constructor(parts: KeptClusterParts) {
+    this.#parts = parts;
+  }
+
+  /** The text of the cluster's file; undefined = no cluster has snapshots there. */
+  async read(): Promise<string | undefined> {
+    const { files, seal } = this.#parts;
+    const sealed = await files.read(NAME);
+    try {
+      return sealed && text(seal.unwrap(sealed));
+    } catch (cause) {
+      throw new ParleyError(
+        'CORRUPT_ENTRY',
+        `${files.label}/${NAME} was sealed with another key file, or is damaged: put the key file of its cluster back, or point PARLEY_KEY_FILE at it. A new cluster needs media storage of its own`,
+        {},
+        { cause },
+      );
+    }
+  }
+
+  async isOurs(): Promise<boolean> {
+    const kept = await this.read();
+    return kept !== undefined && identityIn(kept) === identityIn(await this.#own());
+  }
+
+  async makeOurs(): Promise<void> {
+    const { files, seal } = this.#parts;
+    const [kept, own] = [await this.read(), await this.#own()];
+    if (kept === undefined) {
+      await files.write(NAME, seal.wrap(utf8(own)));
+      await files.settle();
+    } else if (identityIn(kept) !== identityIn(own))
+      throw new ParleyError(
+        'BAD_FIELD',
+        `${files.label} holds the snapshots of another cluster, or of this one before it was restored or recovered: give this one media storage of its own, or remove that folder if the other is gone for good`,
+      );
+  }
+
+  #own(): Promise<string> {
+    return readFile(join(this.#parts.dataDir, CLUSTER_FILE), 'utf8');
+  }
+}
+
+function identityIn(file: string): string {
+  return String([/"clusterId":"(\w+)"/, /"epoch":(\d+)/].map((part) => part.exec(file)?.[1]));
+}

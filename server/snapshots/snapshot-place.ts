@@ -1,0 +1,96 @@
+/** Where the snapshots of shards lie: in the folder `snapshots` of media storage. */
+import { join, resolve } from 'node:path';
+import {
+  SNAPSHOT_LIMITS,
+  type SnapshotFiles,
+  type SnapshotOptions,
+} from '../../broker/runtime/snapshots/contract.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { placeOf } from '../../services/backup/place-of.ts';
+import type { Config } from '../config-table.ts';
+import { secretWrap } from '../key-wrap.ts';
+import { KeptCluster } from './kept-cluster.ts';
+
+/** Plain, so that it can be posted to a thread. */
+export interface SnapshotSlice {
+  /** A directory, or a bucket with its key; '' = the nodes have no storage in common. */
+  readonly mediaStorage: string;
+  readonly dataDir: string;
+  readonly bytesMin: number;
+  readonly keptMs: number;
+}
+
+const FOLDER = 'snapshots';
+
+export function snapshotSlice(config: Config): SnapshotSlice {
+  const { mediaS3Url, mediaDir, dataDir, clusterNodes } = config;
+  const directory = mediaDir || (clusterNodes.length === 0 ? join(dataDir, 'media') : '');
+  return {
+    mediaStorage: mediaS3Url.isEmpty() ? directory && resolve(directory) : mediaS3Url.reveal(),
+    dataDir,
+    bytesMin: config.snapshotBytesMin,
+    keptMs: config.snapshotKeptMs,
+  };
+}
+
+export function mustHaveSnapshotPlace(config: Config): void {
+  if (snapshotSlice(config).mediaStorage === '') throw noPlace();
+}
+
+/** Nothing is loaded, read or written until it is used. */
+export function snapshotOptions(
+  { mediaStorage, dataDir, bytesMin, keptMs }: SnapshotSlice,
+  secret: Uint8Array,
+): SnapshotOptions & { readonly kept: KeptCluster } {
+  const files = new LateFiles(mediaStorage);
+  const seal = secretWrap(secret, 'snapshots');
+  const kept = new KeptCluster({ files, seal, dataDir });
+  const ours = { areOurs: () => kept.isOurs(), makeOurs: () => kept.makeOurs() };
+  return { ...SNAPSHOT_LIMITS, bytesMin, keptMs, files, seal, ...ours, kept };
+}
+
+/** The client of buckets is large, and few servers have logs on an engine. */
+class LateFiles implements SnapshotFiles {
+  /** Known from the first call on. */
+  label = '';
+  readonly #storage: string;
+  #place: Promise<SnapshotFiles> | undefined;
+
+  constructor(storage: string) {
+    this.#storage = storage;
+  }
+
+  async read(name: string): Promise<Uint8Array | undefined> {
+    return (await this.#opened()).read(name);
+  }
+
+  async write(name: string, bytes: Uint8Array): Promise<void> {
+    return (await this.#opened()).write(name, bytes);
+  }
+
+  async settle(): Promise<void> {
+    return (await this.#opened()).settle();
+  }
+
+  async remove(name: string): Promise<void> {
+    return (await this.#opened()).remove(name);
+  }
+
+  async *list(folder: string): AsyncGenerator<{ readonly name: string }> {
+    yield* (await this.#opened()).list(folder);
+  }
+
+  async #opened(): Promise<SnapshotFiles> {
+    if (this.#storage === '') throw noPlace();
+    const place = await (this.#place ??= placeOf(this.#storage, {}, FOLDER, FOLDER));
+    this.label = place.label;
+    return place;
+  }
+}
+
+function noPlace(): ParleyError {
+  return new ParleyError(
+    'BAD_FIELD',
+    'logs on an engine need a place for snapshots that all nodes reach: set PARLEY_MEDIA_S3_URL, or PARLEY_MEDIA_DIR to a directory that all of them see',
+  );
+}

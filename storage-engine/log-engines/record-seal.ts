@@ -1,0 +1,63 @@
+/**
+ * Seals the records that go to an engine: AES-256-GCM, bound to cluster and shard. Each process draws a salt, and
+ * counts its nonces under the key that follows from it: random nonces under one key would be safe for 2^32
+ * records (NIST SP 800-38D, 8.3), which a busy cluster writes in weeks.
+ *
+ *   0 version (1) · 1 salt (16) · 17 nonce (12) · 29 ciphertext · tag (16)
+ */
+import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
+import { hex } from '../../core/bytes.ts';
+import type { RecordSeal } from './contract.ts';
+
+const VERSION = 1;
+const SALT_BYTES = 16;
+const NONCE_AT = 1 + SALT_BYTES;
+const HEAD_BYTES = NONCE_AT + 12;
+const TAG_BYTES = 16;
+/** Keys of other processes that are remembered. */
+const KEYS_MAX = 256;
+
+/** `secret`: 32 bytes of the key file. */
+export function recordSeal(secret: Uint8Array, clusterId: Uint8Array): RecordSeal {
+  const keys = new Map<string, Buffer>();
+  const keyOf = (salt: Uint8Array): Buffer => {
+    const name = hex(salt);
+    const known = keys.get(name);
+    if (known !== undefined) return known;
+    if (keys.size >= KEYS_MAX) keys.clear();
+    const use = `parley.log-engine.v1 ${hex(clusterId)}`;
+    const key = Buffer.from(hkdfSync('sha256', secret, salt, use, 32));
+    keys.set(name, key);
+    return key;
+  };
+  const head = Buffer.concat([Buffer.of(VERSION), randomBytes(SALT_BYTES)], HEAD_BYTES);
+  const ownKey = keyOf(head.subarray(1, NONCE_AT));
+  let sealed = 0n;
+  return {
+    seal: (shard, bytes) => {
+      head.writeBigUInt64LE(sealed++, NONCE_AT);
+      const cipher = createCipheriv('aes-256-gcm', ownKey, head.subarray(NONCE_AT));
+      cipher.setAAD(boundTo(shard));
+      return Buffer.concat([head, cipher.update(bytes), cipher.final(), cipher.getAuthTag()]);
+    },
+    open: (shard, bytes) => {
+      const end = bytes.length - TAG_BYTES;
+      if (bytes[0] !== VERSION || end < HEAD_BYTES) return undefined;
+      const key = keyOf(bytes.subarray(1, NONCE_AT));
+      const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(NONCE_AT, HEAD_BYTES));
+      decipher.setAAD(boundTo(shard)).setAuthTag(bytes.subarray(end));
+      const plain = decipher.update(bytes.subarray(HEAD_BYTES, end));
+      try {
+        decipher.final();
+      } catch {
+        return undefined;
+      }
+      // Not a Buffer, whose `slice` would not copy.
+      return new Uint8Array(plain.buffer, plain.byteOffset, plain.length);
+    },
+  };
+}
+
+function boundTo(shard: number): Uint8Array {
+  return Uint8Array.of(VERSION, shard & 255, shard >>> 8);
+}

@@ -1,0 +1,100 @@
+/** `parley log …`: who keeps the shards' logs. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Command } from 'commander';
+import { ParleyError } from '../../core/errors.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts';
+import type { AdminCalls } from '../../server/admin/admin-calls.ts';
+import { ask, tell, withJson, type JsonOption } from './asking.ts';
+import { out, say, table } from './output.ts';
+
+const OWN = 'own';
+/** Snapshots are waited for as long as one more is done within this time. */
+const SNAPSHOT_MS = 600_000;
+const LOOK_MS = 500;
+
+export function logCommand(): Command {
+  return new Command('log')
+    .description('who keeps the logs of the shards: the nodes, or an engine')
+    .addCommand(status())
+    .addCommand(move());
+}
+
+function status(): Command {
+  const command = new Command('status').description('where the logs are, node by node');
+  return withJson(command).action(async (options: JsonOption) => {
+    const logs = await ask(command, (admin) => admin.getLogs({}));
+    tell(options, logs, () => {
+      const rows = logs.nodes.map((one) => [
+        `${one.node}`,
+        `${one.ledOnOwn.length}`,
+        `${one.ledOnEngine.length}`,
+        engineInWords(one),
+      ]);
+      out(table(['NODE', 'LEADS ON OWN LOGS', 'ON THE ENGINE', 'ENGINE'], rows));
+      sayPromise(logs);
+    });
+  });
+}
+
+function move(): Command {
+  const command = new Command('move')
+    .description('take the logs of the running cluster to an engine, or back; sends pause a moment')
+    .requiredOption('--to <url>', `an address as in PARLEY_LOG_URL, or ${OWN}`);
+  return withJson(command).action(async (options: JsonOption & { readonly to: string }) => {
+    const to = options.to.trim();
+    if (to === '') throw new ParleyError('BAD_FIELD', `--to is empty: give an address, or ${OWN}`);
+    const url = to.toLowerCase() === OWN ? '' : to;
+    const logs = await ask(command, async (admin) =>
+      withSnapshots(admin, await admin.moveLogs({ url })),
+    );
+    tell(options, logs, () => sayMoved(logs, url === ''));
+  });
+}
+
+/** What was said before the move is not in the engine: until its snapshot is made, the nodes' disks matter. */
+async function withSnapshots(admin: AdminCalls, moved: Plain<Logs>): Promise<Plain<Logs>> {
+  const engine = new Set(moved.nodes.flatMap(({ ledOnEngine }) => ledOnEngine));
+  let untilMs = performance.now() + SNAPSHOT_MS;
+  for (let logs = moved; ; logs = await admin.getLogs({})) {
+    for (const { ledOnEngine, withoutSnapshot } of logs.nodes)
+      for (const shard of ledOnEngine)
+        if (!withoutSnapshot.includes(shard) && engine.delete(shard))
+          untilMs = performance.now() + SNAPSHOT_MS;
+    if (engine.size === 0) return logs;
+    if (performance.now() > untilMs)
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        `the logs are on the engine, but ${engine.size} shards have no snapshot yet: keep the nodes' disks, and see in their log why`,
+      );
+    await sleep(LOOK_MS);
+  }
+}
+
+function sayMoved(logs: Plain<Logs>, isBack: boolean): void {
+  const { shards, nodes } = logs;
+  if (isBack) say(`The nodes keep the logs of all ${shards} shards themselves.`);
+  else {
+    const engine = nodes.find((one) => one.engine !== '')?.engine;
+    say(`The logs of all ${shards} shards are on ${engine}, and their snapshots are made.`);
+    sayPromise(logs);
+  }
+  for (const { node, unreachable, hasSetting } of nodes) {
+    if (unreachable !== '') say(`Node ${node} is away. It follows when it is back.`);
+    else if (isBack && hasSetting) say(`Take PARLEY_LOG_URL out of the settings of node ${node}.`);
+  }
+  if (!isBack && nodes.some(({ hasSetting }) => !hasSetting))
+    say('Put the address into PARLEY_LOG_URL as well: a node that loses its disk finds it there.');
+}
+
+function sayPromise({ nodes }: Plain<Logs>): void {
+  const known = nodes.find(({ acknowledges }) => acknowledges !== '');
+  if (known === undefined) return;
+  say(`What it acknowledges is ${known.acknowledges}.`);
+  for (const warning of known.warnings) say(`Warning: ${warning}`);
+}
+
+function engineInWords({ unreachable, engine, trouble }: Plain<NodeLogs>): string {
+  if (unreachable !== '') return `no answer: ${unreachable}`;
+  return trouble === '' ? engine || 'none' : `${engine} cannot be used: ${trouble}`;
+}
