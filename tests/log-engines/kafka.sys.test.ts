@@ -13,6 +13,7 @@ import {
 } from '../../storage-engine/log-engines/testing/log-engine-contract.ts';
 import { KafkaUnderTest } from '../kafka/kafka-under-test.ts';
 import { until } from '../system/life-kit.ts';
+import { EngineCluster } from './engine-cluster.ts';
 
 const WAIT_MS_MAX = 60_000;
 
@@ -68,6 +69,30 @@ describe('logs in an Apache Kafka', () => {
       /flush.messages=1\n.*one replica.*\n.*retention.ms=-1$/,
     );
     await assert.rejects(durabilityOf(urlOf('narrow')), isRefusal('BAD_FIELD', /has 2 partitions/));
+  });
+
+  it('it is killed and started again while people write to three nodes: no acknowledged message is lost', async () => {
+    const nodes = new EngineCluster();
+    const admin = new Admin({ clientId: 'test', bootstrapBrokers: [kafka.address] });
+    try {
+      await nodes.start(urlOf('cluster'));
+      await nodes.survives([
+        async () => {
+          await kafka.kill();
+          await kafka.start();
+        },
+      ]);
+      const partitions = Array.from({ length: 16 }, (_, at) => ({
+        partitionIndex: at,
+        timestamp: -1n,
+      }));
+      const [ends] = await admin.listOffsets({ topics: [{ name: 'cluster.log', partitions }] });
+      const records = ends?.partitions.reduce((sum, { offset }) => sum + Number(offset), 0) ?? 0;
+      assert.ok(records > 50, 'the messages went through the engine');
+    } finally {
+      await admin.close();
+      await nodes.remove();
+    }
   });
 
   it('a wrong password or authority is named, and the password is not', async () => {

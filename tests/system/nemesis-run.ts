@@ -57,9 +57,10 @@ export interface Load {
 
 export async function beginLoad(
   options: Pick<NemesisOptions, 'server' | 'random' | 'users' | 'everyMs'>,
+  namePrefix = 'nemesis',
 ): Promise<Load> {
   const { server, random } = options;
-  const users = await makeUsers(server.url, 'nemesis', options.users ?? 6);
+  const users = await makeUsers(server.url, namePrefix, options.users ?? 6);
   const group = await makeGroup(server.url, users);
   const events: HistoryEvent[] = [];
   const broken: string[] = [];

@@ -1,0 +1,71 @@
+/** Three real nodes whose logs lie in an engine, and people who write to them while faults strike. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { check } from '../checker/chat-checker.ts';
+import { until } from '../system/life-kit.ts';
+import { beginLoad, NEMESIS_ENV, seeded } from '../system/nemesis-run.ts';
+
+const EVERY_MS = 30;
+/** Sends that are acknowledged before each fault, and after the last. */
+const COMMITS_BETWEEN = 100;
+const WAIT_MS_MAX = 120_000;
+
+export class EngineCluster {
+  /** Snapshots lie in media storage, which all nodes share. */
+  readonly #mediaDir = mkdtempSync(join(tmpdir(), 'parley-engine-media-'));
+  #cluster: ClusterProcess | undefined;
+  #loads = 0;
+
+  get cluster(): ClusterProcess {
+    assert.ok(this.#cluster);
+    return this.#cluster;
+  }
+
+  async start(logUrl: string, more: Readonly<Record<string, string>> = {}): Promise<void> {
+    const settings = { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: this.#mediaDir };
+    this.#cluster = await ClusterProcess.start({ ...NEMESIS_ENV, ...settings, ...more });
+  }
+
+  /** Each fault is given `goesOn`, which waits for further acknowledgements. The chat checker judges it all. */
+  async survives(
+    faults: readonly ((goesOn: () => Promise<void>) => Promise<void>)[],
+  ): Promise<void> {
+    const options = { server: this.cluster, random: seeded(1), everyMs: EVERY_MS };
+    const load = await beginLoad(options, `load${this.#loads++}x`);
+    const count = (what: string): number => load.events.filter(({ is }) => is === what).length;
+    const goesOn = (): Promise<void> => {
+      const wanted = count('committed') + COMMITS_BETWEEN;
+      return until(() => count('committed') >= wanted, 'acknowledgements', WAIT_MS_MAX);
+    };
+    let unanswered: number;
+    try {
+      for (const fault of faults) {
+        await goesOn();
+        await fault(goesOn);
+      }
+      await goesOn();
+    } finally {
+      unanswered = await load.stop();
+    }
+    const finals = await load.readAll();
+    const { violations, counts } = check({ events: load.events, finals, mayLosePushes: true });
+    assert.deepEqual([violations, load.broken, unanswered], [[], [], 0]);
+    const sentAt = new Map<string, number>();
+    let longestMs = 0;
+    for (const event of load.events)
+      if (event.is === 'invoked') sentAt.set(event.op, event.at);
+      else if (event.is === 'committed')
+        longestMs = Math.max(longestMs, event.at - (sentAt.get(event.op) ?? event.at));
+    process.stdout.write(
+      `    ${counts.committed} messages over ${faults.length} faults, the longest wait ${Math.round(longestMs)} ms\n`,
+    );
+  }
+
+  async remove(): Promise<void> {
+    await this.#cluster?.remove();
+    rmSync(this.#mediaDir, { recursive: true, force: true });
+  }
+}
