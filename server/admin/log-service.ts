@@ -9,7 +9,7 @@ import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts'
 import { brokerNodes } from '../config.ts';
 import type { Config } from '../config-table.ts';
 import { isLogUrl, shownLogUrl } from '../open-log-engine.ts';
-import { mustHaveSnapshotPlace } from '../snapshots/snapshot-place.ts';
+import { areSnapshotsOnOwnDisk, mustHaveSnapshotPlace } from '../snapshots/snapshot-place.ts';
 import type { AdminCalls, AdminHandlers } from './admin-calls.ts';
 import type { Trouble } from './troubles.ts';
 
@@ -27,8 +27,8 @@ interface LogServiceParts {
   readonly callsOf: (node: number) => AdminCalls;
 }
 
-/** Within the time that the operator's command waits for an answer. */
-const MOVE_MS = 30_000;
+/** Within the time that a call over the HTTP port waits for its answer. */
+const MOVE_MS = 25_000;
 const STEP_MS = 200;
 
 export class LogService {
@@ -71,8 +71,20 @@ export class LogService {
   /** For `parley doctor`. */
   async troubles(): Promise<readonly Trouble[]> {
     const { config, store } = this.#parts;
-    const [{ shards }, engine] = await Promise.all([store().report(), store().engineReport()]);
-    return logTroubles(shards, engine, !config.logUrl.isEmpty());
+    const [report, engine] = await Promise.all([store().report(), store().engineReport()]);
+    const { shards, snapshotsFailing = 0 } = report;
+    const found = [...logTroubles(shards, engine, !config.logUrl.isEmpty())];
+    if (snapshotsFailing > 0)
+      found.push({
+        what: `cannot keep up the snapshots of ${snapshotsFailing} shards, whose logs grow and keep deleted text`,
+        advice: 'see that media storage can be written and the engine trimmed; the log has the cause',
+      });
+    if (engine !== undefined && areSnapshotsOnOwnDisk(config))
+      found.push({
+        what: 'keeps its snapshots in its data directory, and would lose messages with that disk',
+        advice: 'move the folder media elsewhere and name it in PARLEY_MEDIA_DIR',
+      });
+    return found;
   }
 
   /** Refuses if a node that is there could not follow: this one first, whose refusal is the most exact. */
