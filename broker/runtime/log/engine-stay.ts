@@ -82,6 +82,7 @@ export class EngineStay {
   #restsUntil = 0;
   #heirUntil = 0;
   #wellAt = 0;
+  #fewHeardAt = 0;
   #ledAt: number;
   #marked = { term: 0, tick: 0 };
   fault: ChainFault | undefined;
@@ -132,6 +133,7 @@ export class EngineStay {
     const { raft, line } = this.#parts;
     this.#tick++;
     if (line.trouble === undefined) this.#wellAt = this.#tick;
+    if (raft.leader === 0 && !this.#parts.hearsMost()) this.#fewHeardAt = this.#tick;
     if (raft.role !== 'leader' || !this.#isKept) return;
     const isUnheard =
       this.#tick - (this.#written?.sinceTick ?? Infinity) > this.#ticks('unconfirmed');
@@ -297,7 +299,10 @@ export class EngineStay {
     const voters = votersOf(log.configuration);
     const isSole = voters.length === 1;
     if (this.#isHeir || (isSole && this.#deposed === 0)) return true;
-    const rank = (voters.indexOf(raft.id) + this.#parts.shard) % voters.length;
+    // In the order in which places are dealt, so that a new cluster begins with its shards spread.
+    const { length } = voters;
+    const rank = (voters.indexOf(raft.id) + length - (this.#parts.shard % length)) % length;
+    if (hearsMost() && this.#tick - this.#fewHeardAt < rank * SHORT_TICKS) return false;
     // Who deposes a sole voter is a copy of it: the two must not take turns at full speed.
     const patience =
       hearsMost() && !isSole
