@@ -21,7 +21,7 @@ export interface BenchOptions {
   readonly members: number;
   /** How many are written before people search (search). */
   readonly messages: number;
-  /** How much is stored before it is copied (backup). */
+  /** How much is stored before it is copied, or lost (backup, empty). */
   readonly megabytes: number;
   readonly connections: number;
   /** Devices that come back at once; 0 = 2,000. */

@@ -3,6 +3,7 @@ import { makeDevices, makeGroup, makeUsers, type Account } from './accounts.ts';
 import { backups } from './backups.ts';
 import { carriers } from './carriers.ts';
 import { e2ee } from './e2ee.ts';
+import { emptyNode } from './empty-node.ts';
 import { events } from './events.ts';
 import { failover } from './failover.ts';
 import { metric, round, runLoads, type Figures } from './fleet.ts';
@@ -220,6 +221,14 @@ async function backup(server: ServerUnderLoad, options: BenchOptions): Promise<R
   );
 }
 
+async function empty(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const users = await makeUsers(server.url, 'pair', options.pairs * 2);
+  const loads = pairLoads(server, users, options);
+  const write = (seconds: number): Promise<Figures> =>
+    runLoads(server, loads, { warmSeconds: 0, seconds });
+  return emptyNode(server, options, { users, write });
+}
+
 /** A service reads what pairs of users write. */
 async function topics(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const users = await makeUsers(server.url, 'topic', options.pairs * 2);
@@ -246,6 +255,7 @@ async function start(server: ServerUnderLoad): Promise<Report> {
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pairs,
   backup,
+  empty,
   carriers,
   rate,
   single,

@@ -1,7 +1,7 @@
 /** The server under load: started here in a process of its own on a fresh directory, or named by URL. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -62,6 +62,8 @@ export interface ServerUnderLoad {
   bytesOnDisk(): { readonly state: number; readonly wal: number };
   /** Ends it by this signal and starts it again on the same directory; ms to its ready line. */
   restart(signal: 'SIGTERM' | 'SIGKILL'): Promise<number>;
+  /** SIGKILL, and a start with nothing but the accounts and the key file. Only a single server that is started here. */
+  loseDisk?(): Promise<{ readonly url: string; readonly beganMs: number }>;
   /** A token of another service with this scope. Of a server that somebody else started, the one in TOKEN. */
   serviceToken(scope: string): Promise<string>;
   /** What an operator's command says with --json. Of a server that was started here. */
@@ -123,6 +125,14 @@ export async function startServer(
       await end(signal);
       running = await start(directory, env);
       return running.readyMs;
+    },
+    loseDisk: async () => {
+      await end('SIGKILL');
+      for (const name of readdirSync(directory))
+        if (!name.startsWith('postgres')) rmSync(join(directory, name), { recursive: true });
+      const beganMs = performance.now();
+      running = await start(directory, env);
+      return { url: running.url, beganMs };
     },
     serviceToken: async (scope) => {
       const made = ['token', 'create', '--name', 'bench', '--scope', scope];

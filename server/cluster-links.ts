@@ -18,6 +18,7 @@ import { beginRun } from './links/known-runs.ts';
 import type { NodeLane } from './links/node-links.ts';
 import { REAL_RANDOM } from './real-time.ts';
 import { callsTo, serveCalls, transferred } from './rpc.ts';
+import { keptClusterOf } from './snapshots/recall-cluster.ts';
 import type { NodeArrivals, NodesCalls, NodesThreadOptions } from './threads/nodes-thread.ts';
 
 export interface ClusterLinksParts {
@@ -66,8 +67,9 @@ export class ClusterLinks {
 
   /** Ends when this node knows its cluster, or may found it. */
   async find(): Promise<void> {
-    const { config, log, isStopping } = this.#parts;
+    const { config, log, isStopping, secret } = this.#parts;
     const { dataDir } = config;
+    const kept = keptClusterOf(config, secret);
     if (!hasRole(config, 'broker')) forgetCluster(dataDir);
     await this.#calls.start(introductionFrom(dataDir));
     await findCluster({
@@ -75,6 +77,7 @@ export class ClusterLinks {
       node: config.nodeId,
       nodes: brokerNodes(config),
       introductionOf: (node) => this.#calls.introductionOf(node),
+      kept,
       isStopping,
       log,
     });
@@ -83,16 +86,6 @@ export class ClusterLinks {
   async belong(cluster: Cluster): Promise<void> {
     await this.#calls.introduce(introductionFrom(this.#parts.config.dataDir));
     await this.#calls.belong(identityOf(cluster));
-  }
-
-  /** This store has to get its state from the others. */
-  get isJoining(): boolean {
-    return isMarked(this.#parts.config.dataDir, 'joining');
-  }
-
-  /** The store knows what it lacks. */
-  joined(): void {
-    unmark(this.#parts.config.dataDir, 'joining');
   }
 
   /**

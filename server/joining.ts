@@ -1,7 +1,8 @@
 /**
  * How a node without data finds its cluster. It takes the identity from another node that has one. Where
  * nobody has, and all others answer, the one with the lowest number founds the cluster: a node that came
- * back with an empty disk can therefore not found a second one.
+ * back with an empty disk can therefore not found a second one. With logs on an engine, media storage has the
+ * identity too.
  *
  * Two marks in the data directory outlive a crash: `founding` until the cluster has served people for the first
  * time, `joining` until this node's store knows that it has to get its state from others.
@@ -21,6 +22,8 @@ export interface JoiningParts {
   /** The nodes that hold conversations. Another one only asks them, and founds nothing. */
   readonly nodes: readonly number[];
   readonly introductionOf: (node: number) => Promise<Introduction | undefined>;
+  /** The cluster's file as it lies beside the snapshots, if it does. */
+  readonly kept?: () => Promise<string | undefined>;
   readonly isStopping: () => boolean;
   readonly log: Logger;
 }
@@ -40,6 +43,8 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
         'BACKEND_UNAVAILABLE',
         'the node was stopped before it found its cluster',
       );
+    // Read first: whoever has put it there answers from then on, unless it is gone.
+    const [kept] = await Promise.allSettled([parts.kept?.()]);
     const answers = await Promise.all(others.map((other) => introductionOf(other)));
     const members = answers.filter(
       (answer): answer is Introduction => (answer?.clusterFile ?? '') !== '',
@@ -54,6 +59,8 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
       createFirst(join(dataDir, CLUSTER_FILE), known.clusterFile);
       return;
     }
+    if (kept.status === 'rejected') throw kept.reason;
+    if (kept.value !== undefined) return joinCluster(dataDir, kept.value);
     const silent = others.filter((_, i) => answers[i] === undefined);
     if (silent.length === 0 && node === Math.min(...nodes)) {
       mark(dataDir, 'founding');
@@ -65,6 +72,12 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
       });
     await sleep(ASK_AGAIN_MS);
   }
+}
+
+/** The cluster is older than this data directory. */
+export function joinCluster(dataDir: string, clusterFile: string): void {
+  mark(dataDir, 'joining');
+  createFirst(join(dataDir, CLUSTER_FILE), clusterFile);
 }
 
 /**

@@ -11,6 +11,7 @@ import { brokerNodes } from './config.ts';
 import { connectionSlice, edgeSlice, offeredFeatures } from './config-slices.ts';
 import type { Config } from './config-table.ts';
 import { directorySlice, fileOrigins } from './media/file-directory.ts';
+import { snapshotSlice } from './snapshots/snapshot-place.ts';
 import type { GatewayThreadOptions } from './threads/gateway-thread.ts';
 import type { StoreThreadOptions } from './threads/store-thread.ts';
 
@@ -46,6 +47,7 @@ export function storeOptions({
     nodes: brokerNodes(config).toSorted((a, b) => a - b),
     isJoining,
     logUrl: config.logUrl.reveal(),
+    snapshots: snapshotSlice(config),
     directory: join(config.dataDir, 'store-0'),
     keyFile,
     logLevel: config.logLevel,

@@ -40,7 +40,7 @@ import { takeDataDirectory, type DataDirectory } from './data-directory.ts';
 import { GatewayLinks } from './gateway-links.ts';
 import { HealthPort } from './health-port.ts';
 import { Members } from './join/members.ts';
-import { keepNodeNumber } from './joining.ts';
+import { isMarked, keepNodeNumber, unmark } from './joining.ts';
 import { secretWrap, type SecretWrap } from './key-wrap.ts';
 import { LateAccounts } from './late-accounts.ts';
 import { NodeSettings } from './live/node-settings.ts';
@@ -54,6 +54,7 @@ import { callsTo, serveCalls, transferred } from './rpc.ts';
 import { grpcFront, type GrpcFront } from './grpc-front.ts';
 import type { GatewayCalls, GatewayThreadOptions, MainCalls } from './threads/gateway-thread.ts';
 import type { StoreCalls } from './threads/store-thread.ts';
+import { recallCluster } from './snapshots/recall-cluster.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
 import { startStore } from './threads/start-store.ts';
 import { checkUsedParts, recordUsedParts } from './used-parts.ts';
@@ -174,7 +175,7 @@ export class ParleyNode {
     this.#settings.restore();
     keepNodeNumber(data.path, config.nodeId);
     const links = this.#startLinks(keyFile);
-    await links?.find();
+    await (links?.find() ?? recallCluster(config, keyFile.secret));
     const cluster = openCluster({
       dataDir: data.path,
       isNew: data.isNew,
@@ -212,7 +213,7 @@ export class ParleyNode {
     // A failure is thrown once both have ended, so that `stop` finds all that runs.
     await both(
       keys,
-      store?.start().then(() => links?.joined()),
+      store?.start().then(() => unmark(data.path, 'joining')),
     );
     if (store !== undefined) void links?.founded(store.led());
     recordUsedParts(data.path);
@@ -386,7 +387,7 @@ export class ParleyNode {
 
   #spawnStore(keyFile: KeyEncryptionKey, cluster: Cluster): StoreCalls {
     const { config, log } = this.#parts;
-    const isJoining = this.#links?.isJoining ?? false;
+    const isJoining = isMarked(config.dataDir, 'joining');
     this.#store = startStore({
       options: storeOptions({ config, cluster, keyFile, isJoining }),
       dialPeer: async (node, lane, port) => this.#links?.dial(node, lane, port),

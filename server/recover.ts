@@ -39,6 +39,18 @@ interface RecoverOptions {
   readonly log: Logger;
 }
 
+/**
+ * A new epoch begins on the node's own logs. With the setting, another node that starts empty would bring the old epoch
+ * back from its snapshots.
+ */
+export function mustNameNoEngine({ logUrl }: Config): void {
+  if (logUrl.isEmpty()) return;
+  throw new ParleyError(
+    'BAD_FIELD',
+    'this begins a new epoch on logs that the nodes keep themselves: take PARLEY_LOG_URL out of the settings of all nodes first. If only disks were lost, nothing of this is needed: start the nodes empty, and they come back from the engine and the snapshots',
+  );
+}
+
 /** Refused while a server runs on the data. */
 export async function recoverNode(
   config: Config,

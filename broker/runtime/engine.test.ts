@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import type { ReplicaId } from '../../core/ids.ts';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import type { StoredRecord } from '../../storage-engine/log-engines/contract.ts';
+import type { Status } from '../consensus/contract.ts';
 import { EngineCluster } from './testing/engine-cluster.ts';
 import { hello } from './testing/talk.ts';
 
@@ -103,6 +104,40 @@ describe('stores whose logs an engine keeps', () => {
     await on.cluster.until(() => on.cluster.leaders().includes(2), 60_000);
   });
 
+  it('begin with their shards spread', async () => {
+    const on = await EngineCluster.started(3, { ...ON_ENGINE, limits: { shards: 4 } });
+    assert.deepEqual(on.cluster.leaders(), [1, 2, 3, 1]);
+  });
+
+  it('one becomes three there, who can then keep the logs themselves without the first', async () => {
+    const on = new EngineCluster(3, ON_ENGINE);
+    const { cluster } = on;
+    const startWith = async (replicas: number): Promise<void> => {
+      Object.assign(cluster.node(1).options.cluster ?? {}, { replicas });
+      cluster.kill(1);
+      await cluster.revive(1);
+    };
+    for (const replica of [2, 3]) cluster.away.add(replica);
+    await startWith(1);
+    await on.say(5);
+    await startWith(3);
+    for (const replica of [2, 3]) {
+      cluster.node(replica).wipe();
+      await cluster.revive(replica);
+    }
+    const hasVoters = ({ log }: { log: { status: Status } }): boolean =>
+      log.status.commit > 0 &&
+      log.status.configuration.voters.length === 3 &&
+      log.status.configuration.outgoing.length === 0;
+    await cluster.until(
+      () => on.present.every(({ store }) => store.units.every(hasVoters)),
+      60_000,
+    );
+    await on.move(undefined);
+    cluster.kill(1);
+    await on.agree();
+  });
+
   it('refuse sends with the reason while it is away, and go on when it is back', async () => {
     const on = await EngineCluster.started(3, ON_ENGINE);
     await on.say(3);
@@ -160,7 +195,7 @@ describe('stores whose logs an engine keeps', () => {
     assert.match(await refusalOf(on, 1), /the engine that keeps/);
 
     cluster.kill(1);
-    await cluster.node(1).beginEpoch(1_800_000_000, false);
+    await cluster.node(1).beginEpoch(1_800_000_000, true);
     cluster.kill(1);
     const { last } = kept;
     await cluster.revive(1);

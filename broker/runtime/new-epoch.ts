@@ -70,6 +70,7 @@ export async function beginEpoch(parts: NewEpochParts): Promise<NewEpoch> {
     const replicas = found.map((one, shard) => restoredShard(shard, one, recovery));
     const left = otherVoters(replicas, replica);
     if (left.length > 0 && !parts.isForced) throw others(left);
+    if (!parts.isForced && replicas.some(isOnEngine)) throw onEngine();
     const settings = await settingsOf(parts, replicas);
     const frame = new FrameWriter();
     const starts = replicas.map((restored, shard) => {
@@ -228,6 +229,19 @@ function lacks(shards: readonly number[]): ParleyError {
   return new ParleyError(
     'SHARD_UNAVAILABLE',
     `this node does not hold ${shards.length === 1 ? 'shard' : 'shards'} ${shards.join(', ')}: recover a node that holds all of them, or, where none does, all that are left together (--survivors)`,
+  );
+}
+
+function isOnEngine({ snapshot, entries }: RestoredReplica): boolean {
+  const keepers = new KeeperHistory(snapshot);
+  for (const entry of entries) if (entry.kind === 'claim') keepers.append(entry);
+  return isEngineEra(keepers.current.era);
+}
+
+function onEngine(): ParleyError {
+  return new ParleyError(
+    'BAD_FIELD',
+    'the log engine may hold messages that this node lacks: while it answers, leave it by parley log move --to own. If it is gone for good, or has lost records, add --force',
   );
 }
 

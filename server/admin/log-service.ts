@@ -77,7 +77,8 @@ export class LogService {
     if (snapshotsFailing > 0)
       found.push({
         what: `cannot keep up the snapshots of ${snapshotsFailing} shards, whose logs grow and keep deleted text`,
-        advice: 'see that media storage can be written and the engine trimmed; the log has the cause',
+        advice:
+          'see that media storage can be written and the engine trimmed; the log has the cause',
       });
     if (engine !== undefined && areSnapshotsOnOwnDisk(config))
       found.push({
@@ -175,7 +176,8 @@ export function logTroubles(
   if (count('lost') > 0)
     found.push({
       what: `has messages of ${count('lost')} shards that the log engine has lost`,
-      advice: 'put the engine’s data back, or stop all nodes and leave it with parley recover',
+      advice:
+        'put the engine’s data back, or stop all nodes and leave it with parley recover --force',
     });
   if (count('lacking') > 0)
     found.push({

@@ -178,9 +178,10 @@ export class Backups implements BackupHandlers {
     return new BrokerReader(await this.#parts.stores());
   }
 
-  /** By shard, the index through which other nodes have acknowledged messages by now. Alone, this node knows. */
+  /** By shard, the index through which other nodes have acknowledged messages by now. Alone, this node knows, unless an engine does. */
   async #reached({ shards }: BackupsParts['cluster']): Promise<readonly number[]> {
-    if (this.#parts.config.clusterNodes.length === 0) return [];
+    const { clusterNodes, logUrl } = this.#parts.config;
+    if (clusterNodes.length === 0 && logUrl.isEmpty()) return [];
     const { standing } = await this.#reader();
     const asked = Array.from({ length: shards }, (_, shard) =>
       standing.changes(shard, SEQUENCE_MAX),

@@ -5,6 +5,7 @@ import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { segmentEnd } from '../../storage-engine/wal/segment-end.ts';
 import { segmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
 import type { Config } from '../config-table.ts';
+import { SNAPSHOT_FOLDER } from '../snapshots/snapshot-place.ts';
 import type { HeldData } from './held-data.ts';
 import { holdFiles } from './hold-files.ts';
 
@@ -60,8 +61,10 @@ export async function conversationFiles(
 export async function* mediaFiles(config: Config): AsyncGenerator<DataFile> {
   if (!config.mediaS3Url.isEmpty()) return;
   const directory = config.mediaDir || join(config.dataDir, MEDIA);
+  // Snapshots of logs on an engine are no files of people, and a restored server has no use for them.
   for await (const file of filesBelow(directory, ''))
-    if (WHOLE.test(file.path)) yield { ...file, path: `${MEDIA}/${file.path}` };
+    if (WHOLE.test(file.path) && !file.path.startsWith(`${SNAPSHOT_FOLDER}/`))
+      yield { ...file, path: `${MEDIA}/${file.path}` };
 }
 
 async function* filesBelow(root: string, folder: string): AsyncGenerator<DataFile> {

@@ -13,6 +13,7 @@ import { diskOf } from '../admin/disk-use.ts';
 import { CLUSTER_FILE } from '../cluster.ts';
 import type { Config } from '../config-table.ts';
 import { isUnused, takeDataDirectory } from '../data-directory.ts';
+import { mustNameNoEngine } from '../recover.ts';
 import { MEDIA } from './data-files.ts';
 import { moment, planOf, type RestorePlan } from './restore-plan.ts';
 import { restoreData, type RestoredData } from './restored-data.ts';
@@ -37,6 +38,7 @@ const FOLDER = 'restoring';
 export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
   const { config, backups } = parts;
   const { dataDir } = config;
+  mustNameNoEngine(config);
   const plan = await planFor(parts);
   const data = takeDataDirectory(dataDir);
   try {

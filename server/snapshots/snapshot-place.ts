@@ -20,7 +20,7 @@ export interface SnapshotSlice {
   readonly keptMs: number;
 }
 
-const FOLDER = 'snapshots';
+export const SNAPSHOT_FOLDER = 'snapshots';
 
 export function snapshotSlice(config: Config): SnapshotSlice {
   const { mediaS3Url, mediaDir, dataDir, clusterNodes } = config;
@@ -35,6 +35,11 @@ export function snapshotSlice(config: Config): SnapshotSlice {
 
 export function mustHaveSnapshotPlace(config: Config): void {
   if (snapshotSlice(config).mediaStorage === '') throw noPlace();
+}
+
+/** The snapshots are lost with this node's disk, and the engine is trimmed behind them. */
+export function areSnapshotsOnOwnDisk({ mediaDir, mediaS3Url }: Config): boolean {
+  return mediaDir === '' && mediaS3Url.isEmpty();
 }
 
 /** Nothing is loaded, read or written until it is used. */
@@ -82,7 +87,7 @@ class LateFiles implements SnapshotFiles {
 
   async #opened(): Promise<SnapshotFiles> {
     if (this.#storage === '') throw noPlace();
-    const place = await (this.#place ??= placeOf(this.#storage, {}, FOLDER, FOLDER));
+    const place = await (this.#place ??= placeOf(this.#storage, {}, SNAPSHOT_FOLDER, 'snapshots'));
     this.label = place.label;
     return place;
   }

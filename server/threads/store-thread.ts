@@ -36,6 +36,7 @@ import { createLogger, type LogLevel } from '../log.ts';
 import { openLogEngine } from '../open-log-engine.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../real-time.ts';
 import { callsTo, serveCalls, transferred } from '../rpc.ts';
+import { snapshotOptions, type SnapshotSlice } from '../snapshots/snapshot-place.ts';
 import { storeFiles } from '../store-storage.ts';
 import { portOf } from './port.ts';
 import type { SyncThreadOptions } from './sync-thread.ts';
@@ -60,6 +61,7 @@ export interface StoreThreadOptions {
   readonly isJoining: boolean;
   /** PARLEY_LOG_URL; '' = not set. */
   readonly logUrl: string;
+  readonly snapshots: SnapshotSlice;
   /** Calls to the main thread: PeerDialing. */
   readonly main: MessagePort;
 }
@@ -249,7 +251,10 @@ class StoreThread implements StoreCalls {
   async stepLogMove(url: string | undefined, isCheck: boolean): Promise<void> {
     const { engines } = this.#started();
     if (!isCheck) await engines.move(url);
-    else if (url !== undefined) await engines.prepare(url);
+    else if (url !== undefined) {
+      await engines.prepare(url);
+      await this.#engines().snapshots?.makeOurs();
+    }
   }
 
   async hold(to: string): Promise<void> {
@@ -319,11 +324,12 @@ class StoreThread implements StoreCalls {
   }
 
   #engines(): EngineOptions {
-    const { logUrl, keyFile, settings } = this.#options;
+    const { logUrl, keyFile, settings, snapshots } = this.#options;
     return {
       url: logUrl === '' ? undefined : logUrl,
       open: openLogEngine,
       seal: recordSeal(keyFile.secret, settings.clusterId),
+      snapshots: snapshotOptions(snapshots, keyFile.secret),
     };
   }
 

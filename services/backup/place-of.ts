@@ -28,7 +28,10 @@ export async function placeOf(
   const bucket = bucketIn(given, environment);
   // Large, and few servers have use for it.
   const { S3Place } = await import('./adapters/s3-place.ts');
-  return new S3Place({ ...bucket, folder: [bucket.folder, folder].filter(Boolean).join('/') }, kept);
+  return new S3Place(
+    { ...bucket, folder: [bucket.folder, folder].filter(Boolean).join('/') },
+    kept,
+  );
 }
 
 function bucketIn(given: string, environment: Environment): Bucket {

@@ -14,7 +14,10 @@ export function recoverCommand(): Command {
     .description(
       'after a restored backup or the loss of most nodes: have all devices list anew what this stopped node holds',
     )
-    .option('--force', 'the other nodes are gone for good: give up what only they know')
+    .option(
+      '--force',
+      'the other nodes, or the log engine, are gone for good: give up what only they know',
+    )
     .option(
       '--survivors <numbers>',
       'with --force, on each node that is left, where none holds everything: all their numbers, as 3,4,5',
@@ -22,7 +25,8 @@ export function recoverCommand(): Command {
     );
   return withJson(command).action(async (options: RecoverOptions) => {
     const config = settingsOf(command);
-    const { recoverNode } = await import('../../server/recover.ts');
+    const { mustNameNoEngine, recoverNode } = await import('../../server/recover.ts');
+    mustNameNoEngine(config);
     const answer = await recoverNode(config, {
       isForced: options.force === true,
       survivors: options.survivors ?? [],

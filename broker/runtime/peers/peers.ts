@@ -261,7 +261,7 @@ export class Peers {
       (shard) => arrivals?.isAbsent(shard) === true,
       (unit) => this.#snapshots?.hasSnapshot(unit) === true,
     );
-    return { shards, lacking, silentMs };
+    return { shards, lacking, silentMs, snapshotsFailing: this.#snapshots?.counts.failing ?? 0 };
   }
 
   get hearsMost(): boolean {

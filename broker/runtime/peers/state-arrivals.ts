@@ -166,11 +166,20 @@ export class StateArrivals {
   }
 
   /** Takes the state out of a snapshot, in its parts; one shard at a time. After a rejection it is lacking. */
-  async fill(unit: ShardUnit, applied: Uint8Array, parts: AsyncIterable<Uint8Array>): Promise<void> {
+  async fill(
+    unit: ShardUnit,
+    applied: Uint8Array,
+    parts: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
     const { state, units, flusher } = this.#parts;
     const { shard } = unit.shard;
     const members = membersOf(decodeApplied(applied).at.configuration);
-    const receiver = new StateReceiver({ state, shard, shards: units.length, written: () => undefined });
+    const receiver = new StateReceiver({
+      state,
+      shard,
+      shards: units.length,
+      written: () => undefined,
+    });
     this.#filling = shard;
     this.#lacking.set(shard, { members, from: 0 });
     unit.retire();
@@ -227,7 +236,8 @@ export class StateArrivals {
     const { shard, peer, transfer, flags, position } = record;
     const payload = record.payload.slice();
     const unit = this.#parts.units[shard];
-    if (unit === undefined || unit.shard.isLeading || shard === this.#filling) return this.#refuse(record);
+    if (unit === undefined || unit.shard.isLeading || shard === this.#filling)
+      return this.#refuse(record);
     if (flags === STATE_FLAG.begin && !this.#begin(unit, record)) return;
     const arrival = this.#arrivals.get(shard);
     if (arrival?.from !== peer || arrival.transfer !== transfer) return this.#refuse(record);

@@ -34,6 +34,8 @@ export interface StoreReport {
   readonly lacking: number;
   /** How long nothing of it has come. 0 = nothing is lacking. */
   readonly silentMs: number;
+  /** Shards led here whose snapshots are not kept up. */
+  readonly snapshotsFailing?: number;
 }
 
 export function shardReports(

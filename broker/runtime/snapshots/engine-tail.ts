@@ -3,7 +3,12 @@
  * its votes and what it acknowledged. On an engine neither counts, but once the log has left the engine they do:
  * then the replica must not come back by a snapshot, only by a leader who knows that it has forgotten.
  */
-import type { Feed, FeedListener, LogEngine, RecordSeal } from '../../../storage-engine/log-engines/contract.ts';
+import type {
+  Feed,
+  FeedListener,
+  LogEngine,
+  RecordSeal,
+} from '../../../storage-engine/log-engines/contract.ts';
 import { decodeRecord, lastIndexOf, type ChainRecord } from '../../consensus/chain.ts';
 import type { LogPlace } from '../../consensus/contract.ts';
 import { KeeperHistory, eraOf } from '../../consensus/keeper.ts';

@@ -73,7 +73,11 @@ export class SnapshotFetcher {
     return log.engineState === 'lacking' && !shard.isStopped;
   }
 
-  async #attempt({ shard: { shard } }: ShardUnit, want: Want, work: () => Promise<void>): Promise<void> {
+  async #attempt(
+    { shard: { shard } }: ShardUnit,
+    want: Want,
+    work: () => Promise<void>,
+  ): Promise<void> {
     const { clock, log, isStopped, state, fatal } = this.#parts;
     try {
       if (!isStopped()) await work();
@@ -110,7 +114,9 @@ export class SnapshotFetcher {
     const tail = await engines.using(url, (engine) => tailBehind(snapshot, engine, recordSeal));
     if (tail === 'left') return refuse('its log has left the engine since the last snapshot');
     if (tail === 'trimmed')
-      return refuse(`the engine is trimmed beyond ${folder}/${snapshot.name}, and there is no newer one`);
+      return refuse(
+        `the engine is trimmed beyond ${folder}/${snapshot.name}, and there is no newer one`,
+      );
     for (const cause of faults) log.warn('an older snapshot is taken', { shard, cause });
     return snapshot;
   }

@@ -80,10 +80,13 @@ export class SnapshotKeeper {
         known.listedMs = -Infinity;
         known.failedMs = clock.monotonicMs();
         if (failedMs === 0 && !isStopped())
-          log.warn('the snapshots of a shard are not kept up: its log is not trimmed until they are', {
-            shard: unit.shard.shard,
-            cause: causeOf(error),
-          });
+          log.warn(
+            'the snapshots of a shard are not kept up: its log is not trimmed until they are',
+            {
+              shard: unit.shard.shard,
+              cause: causeOf(error),
+            },
+          );
       }
     }
   }
@@ -142,7 +145,8 @@ export class SnapshotKeeper {
     const entries = shard.applied - newest.at.index;
     if (entries <= 0) return false;
     // Another leader may have written most of these entries: they count as large as those of this one.
-    const bytes = (entries * (log.readBytes - before.bytes)) / Math.max(1, shard.applied - before.applied);
+    const bytes =
+      (entries * (log.readBytes - before.bytes)) / Math.max(1, shard.applied - before.applied);
     return bytes >= Math.max(bytesMin, newest.bytes / 2) || this.#ageOf(newest) >= ageMs;
   }
 

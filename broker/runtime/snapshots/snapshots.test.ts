@@ -48,7 +48,9 @@ class Site {
 
   /** Of the shard in which Ana writes, in the order of their names. */
   get files(): string[] {
-    return [...this.storage.files.keys()].filter((name) => name.startsWith(`${this.on.shard}/`)).sort();
+    return [...this.storage.files.keys()]
+      .filter((name) => name.startsWith(`${this.on.shard}/`))
+      .sort();
   }
   get wholes(): string[] {
     return this.files.filter((name) => name.endsWith('.whole'));
@@ -102,7 +104,10 @@ describe('snapshots of logs on an engine', function () {
       await site.on.say(2);
       await site.wipe([1, 2, 3].slice(0, nodes));
       await site.on.agree();
-      assert.deepEqual(site.said.filter((line) => /snapshot/.test(line)), []);
+      assert.deepEqual(
+        site.said.filter((line) => /snapshot/.test(line)),
+        [],
+      );
     });
 
   it('let one empty node of three serve alone', async () => {
@@ -144,7 +149,10 @@ describe('snapshots of logs on an engine', function () {
     await site.sayUntilTrimmed();
     await site.on.move(undefined);
     await site.until(() => site.storage.files.size === 0);
-    assert.deepEqual(site.on.logs.shards.flatMap(({ records }) => records), []);
+    assert.deepEqual(
+      site.on.logs.shards.flatMap(({ records }) => records),
+      [],
+    );
     await site.on.agree();
   });
 
@@ -173,7 +181,8 @@ describe('snapshots of logs on an engine', function () {
     const { on } = site;
     const seal = recordSeal(new Uint8Array(32).fill(3), new Uint8Array(16).fill(5));
     const secret = 'what Ana regrets';
-    const holds = (bytes: Uint8Array | undefined): boolean => Buffer.from(bytes ?? []).includes(secret);
+    const holds = (bytes: Uint8Array | undefined): boolean =>
+      Buffer.from(bytes ?? []).includes(secret);
     const places = (): boolean[] => [
       site.log.records.some(({ shard, bytes }) => holds(seal.open(shard, bytes.slice()))),
       [...site.storage.files.values()].some(holds),
@@ -197,7 +206,10 @@ describe('snapshots of logs on an engine', function () {
     await site.on.say(40);
     await site.on.cluster.advance(12_000);
     assert.equal(site.log.trimmed, 0);
-    assert.equal(site.said.filter((line) => /not kept up.*media storage is away/.test(line)).length, 2);
+    assert.equal(
+      site.said.filter((line) => /not kept up.*media storage is away/.test(line)).length,
+      2,
+    );
     const failing = () => site.on.cluster.node(1).store.peerCounts.snapshots?.failing;
     assert.equal(failing(), 2);
     site.storage.isAway = false;
@@ -225,18 +237,20 @@ describe('snapshots of logs on an engine', function () {
     await site.on.cluster.advance(6000);
     await site.on.say(40);
     await site.until(() => site.wholes.length === 2);
-    const part = site.wholes[1]?.replace('whole', '3') ?? '';
+    const part = site.wholes[1]?.replace('whole', '2') ?? '';
     site.storage.files.set(part, flipped(site.storage.files.get(part)));
     await site.wipe([1]);
     await site.on.agree();
     await site.heard(new RegExp(`an older snapshot is taken.*${part} is damaged`));
   });
 
-  const SPOILED: Readonly<Record<string, (files: Map<string, Uint8Array>, part: string) => void>> = {
-    'is damaged': (files, part) => files.set(part, flipped(files.get(part))),
-    'is missing': (files, part) => files.delete(part),
-    'is another file': (files, part) => files.set(part, files.get(part.replace(/2$/, '1')) ?? assert.fail()),
-  };
+  const SPOILED: Readonly<Record<string, (files: Map<string, Uint8Array>, part: string) => void>> =
+    {
+      'is damaged': (files, part) => files.set(part, flipped(files.get(part))),
+      'is missing': (files, part) => files.delete(part),
+      'is another file': (files, part) =>
+        files.set(part, files.get(part.replace(/2$/, '1')) ?? assert.fail()),
+    };
   for (const [words, spoil] of Object.entries(SPOILED))
     it(`a part that ${words} is named, and nothing is served until it is back`, async () => {
       const site = await Site.started(1);
@@ -303,14 +317,19 @@ describe('snapshots of logs on an engine', function () {
   it('keep their form', async () => {
     const storage = new MemorySnapshots();
     const shelf = new SnapshotShelf(storage.options());
-    const name = shelf.newName({ snapshots: [], faults: [], paths: [] }, 7, Uint8Array.of(1, 2, 3, 4));
+    const name = shelf.newName(
+      { snapshots: [], faults: [], paths: [] },
+      7,
+      Uint8Array.of(1, 2, 3, 4),
+    );
     const configuration = { voters: [], outgoing: [], learners: [] };
     const at = { index: 7 as Index, term: 1 as Term, configuration };
     const applied = encodeApplied({ at, stampMs: 9 });
     await shelf.writePart({ shard: 9, name }, 1, Uint8Array.of(0xee));
     await shelf.finish({ shard: 9, name, timeMs: 5, parts: 1, bytes: 1, ...placeIn(applied) });
     const path = '9/0000000000000007-000001-01020304';
-    const inside = (end: string): string => hex(storage.files.get(path + end)?.subarray(4) ?? assert.fail());
+    const inside = (end: string): string =>
+      hex(storage.files.get(path + end)?.subarray(4) ?? assert.fail());
     const named = hex(Buffer.from(path));
     assert.equal(inside('.1'), `0124000000${named}2e31ee`);
     assert.equal(

@@ -18,13 +18,21 @@ export interface SnapshotCounts {
 /** Undefined = this store keeps none. */
 export function snapshotsOf(
   options: StoreOptions,
-  { tasks, ...parts }: Pick<SnapshotParts, 'units' | 'flusher' | 'arrivals' | 'engines'> & { readonly tasks: Tasks },
+  {
+    tasks,
+    ...parts
+  }: Pick<SnapshotParts, 'units' | 'flusher' | 'arrivals' | 'engines'> & { readonly tasks: Tasks },
 ): Snapshots | undefined {
   const { engines, storage } = options;
   if (engines?.snapshots === undefined) return undefined;
   // The store ends over a task that fails.
   const fatal = (error: unknown): void => tasks.run('store.snapshots', () => Promise.reject(error));
-  const own = { snapshots: engines.snapshots, recordSeal: engines.seal, state: storage.state, fatal };
+  const own = {
+    snapshots: engines.snapshots,
+    recordSeal: engines.seal,
+    state: storage.state,
+    fatal,
+  };
   return new Snapshots({ ...options, ...parts, ...own }, engines.url !== undefined);
 }
 

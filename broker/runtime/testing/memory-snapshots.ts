@@ -13,7 +13,7 @@ import {
 type Later = (run: () => void) => void;
 
 /** Finds damage as the real one does, and takes no chance: a seed stays one history. */
-const CHECKSUM_SEAL: SnapshotSeal = {
+export const CHECKSUM_SEAL: SnapshotSeal = {
   wrap: (bytes) => new ByteWriter(4 + bytes.length).u32(crc32(bytes)).raw(bytes).finish(),
   unwrap: (sealed) => {
     if (u32At(sealed, 0) !== crc32(sealed.subarray(4)))

@@ -1,0 +1,51 @@
+/** `empty`: a node with its logs in an engine loses its disk, and comes back from snapshots and the engine's records. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { call, type Account } from './accounts.ts';
+import { metric, round } from './fleet.ts';
+import type { BenchOptions, Report } from './options.ts';
+import type { ServerUnderLoad } from './server-process.ts';
+
+const MB = 1e6;
+const WRITE_SECONDS = 5;
+const SERVES_MS_MAX = 600_000;
+const LOOK_MS = 250;
+
+/** `write` has these people write for some seconds. */
+export async function emptyNode(
+  server: ServerUnderLoad,
+  options: BenchOptions,
+  people: { readonly users: readonly Account[]; write(seconds: number): Promise<unknown> },
+): Promise<Report> {
+  const logged = (): Promise<number> => metric(server, 'parley_store_engine_bytes_total');
+  if (server.loseDisk === undefined || (await logged()) === 0)
+    throw new TypeError('empty needs --log-url, and one node');
+  while ((await logged()) < options.megabytes * MB) await people.write(WRITE_SECONDS);
+  const megabytes = Math.round((await logged()) / MB);
+  const heads = await headsOf(server.url, people.users);
+  if (heads === undefined) throw new TypeError('the conversations cannot be listed');
+  const { url, beganMs } = await server.loseDisk();
+  for (;;) {
+    const found = await headsOf(url, people.users);
+    if (found?.join() === heads.join()) break;
+    if (found !== undefined) throw new TypeError('the node serves, but not what it had');
+    if (performance.now() - beganMs > SERVES_MS_MAX) throw new TypeError('the node does not serve');
+    await sleep(LOOK_MS);
+  }
+  return {
+    megabytes,
+    messages: heads.reduce((sum, head) => sum + head, 0) / 2,
+    servesSeconds: round((performance.now() - beganMs) / 1000),
+  };
+}
+
+/** Of everybody's conversations; undefined = a list was refused. */
+async function headsOf(url: string, users: readonly Account[]): Promise<number[] | undefined> {
+  const heads: number[] = [];
+  for (const { accessToken: token } of users) {
+    const { status, body } = await call(url, 'GET', '/v1/conversations', { token });
+    if (status !== 200) return undefined;
+    const listed = (body['conversations'] ?? []) as readonly { readonly head: string }[];
+    heads.push(...listed.map(({ head }) => Number(head)));
+  }
+  return heads;
+}

@@ -1,0 +1,78 @@
+/** For tests of snapshots: a real server that writes them often, and two people who talk there. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { until } from '../system/life-kit.ts';
+import { Sender } from '../system/media-kit.ts';
+import type { ServerUnderTest } from '../system/server-under-test.ts';
+import type { PostgresUnderTest } from './postgres-under-test.ts';
+
+export const WAIT_MS = 180_000;
+export const START_MS = 180_000;
+export const OFTEN = {
+  PARLEY_SHARDS: '2',
+  PARLEY_SNAPSHOT_BYTES_MIN: '1024',
+  PARLEY_SNAPSHOT_KEPT_MS: '0',
+} as const;
+
+/** More than the records with which a shard begins, so messages are among them. */
+export async function isTrimmed(postgres: PostgresUnderTest, schema: string): Promise<boolean> {
+  return (await postgres.ask(`select from ${schema}.heads where trimmed > 10`)).length > 0;
+}
+
+/** SIGKILL, and the data directory is gone. */
+export async function loseDisk(server: ServerUnderTest): Promise<void> {
+  await server.kill();
+  rmSync(server.dataDir, { recursive: true, force: true });
+}
+
+export class Talk {
+  readonly #ana: Sender;
+  readonly #path: string;
+  #said = 0;
+
+  private constructor(ana: Sender, bo: Sender) {
+    this.#ana = ana;
+    this.#path = `/v1/conversations/direct:${bo.userId}/messages`;
+  }
+
+  static async begun(server: ServerUnderTest): Promise<Talk> {
+    return new Talk(await Sender.signUp(server, 'ana'), await Sender.signUp(server, 'bob'));
+  }
+
+  /** And one more, which no snapshot is likely to hold. */
+  async sayUntil(isSo: () => boolean | Promise<boolean>): Promise<void> {
+    await until(() => this.#say().then(isSo), 'what Ana writes for', WAIT_MS);
+    await this.#say();
+  }
+
+  /** Ana's next message is taken, and all before it are there. */
+  async goesOn(): Promise<void> {
+    await this.#say();
+    const texts: string[] = [];
+    for (let page = ['']; page.length > 0; texts.push(...page)) {
+      const answer = await this.#ana.get(`GET ${this.#path}?after=${texts.length}&limit=100`);
+      page = JSON.stringify(answer).match(/message \d+/g) ?? [];
+    }
+    assert.deepEqual(
+      texts,
+      Array.from({ length: this.#said }, (_, i) => `message ${i + 1}`),
+    );
+  }
+
+  async #say(): Promise<void> {
+    const text = { body: `message ${++this.#said}` };
+    const body = { clientMessageId: randomUUID(), body: { message: { text } } };
+    const status = (): Promise<number> =>
+      this.#ana.ask(`POST ${this.#path}`, body).then(
+        (answer) => answer.status,
+        () => 503,
+      );
+    const isTaken = async (): Promise<boolean> => {
+      const got = await status();
+      assert.ok(got < 300 || got >= 429, `a send was answered with ${got}`);
+      return got < 300;
+    };
+    await until(isTaken, 'an acknowledgement', WAIT_MS);
+  }
+}
