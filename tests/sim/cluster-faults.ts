@@ -111,7 +111,7 @@ export class ClusterFaults {
 
   /** Refused while another node lacks something: what both lost would be gone. */
   #loseDisk(node: VirtualNode, ms: number): boolean {
-    if (!this.#isQuiet) return false;
+    if (!this.isQuiet) return false;
     this.#parts.crash('power', ms, node);
     node.replaceDisk();
     return true;
@@ -153,7 +153,7 @@ export class ClusterFaults {
   // ---- members
 
   /** Nobody lacks data, and the last change of members is through. */
-  get #isQuiet(): boolean {
+  get isQuiet(): boolean {
     const { cluster } = this.#parts;
     const areWhole = cluster.members.every(
       (node) => node.isWhole && node.voters === cluster.wanted,
@@ -166,7 +166,7 @@ export class ClusterFaults {
     const { cluster, here } = this.#parts;
     const { members, wanted, nodes } = cluster;
     const spares = nodes.filter((node) => !cluster.isMember(node));
-    if (!this.#isQuiet || (spares.length === 0 && members.length <= MEMBERS_MIN)) return false;
+    if (!this.isQuiet || (spares.length === 0 && members.length <= MEMBERS_MIN)) return false;
     const doesJoin = members.length <= MEMBERS_MIN || (spares.length > 0 && chance.is(0.5));
     const node = chance.pick(doesJoin ? spares : members);
     const stepMs = chance.between(200, 8000);

@@ -4,12 +4,14 @@
  */
 import { DiskFault } from '../../storage-engine/memory-disk.ts';
 import { Chance } from './chance.ts';
-import { ClusterFaults } from './cluster-faults.ts';
+import { ClusterFaults, type ClusterFaultKind } from './cluster-faults.ts';
+import { ENGINE_FAULTS, EngineFaults, type EngineFaultKind } from './engine-faults.ts';
 import type { ScriptedDevice } from './scripted-device.ts';
 import type { VirtualSocket } from './virtual-socket.ts';
 import type { SdkDevice } from './sdk-device.ts';
 import type { Fault, FaultKind, Swarm } from './swarm.ts';
 import type { VirtualCluster } from './virtual-cluster.ts';
+import type { VirtualEngine } from './virtual-engine.ts';
 import type { VirtualGateway } from './virtual-gateway.ts';
 import type { VirtualNode } from './virtual-node.ts';
 import type { Scope } from './virtual-time.ts';
@@ -18,6 +20,7 @@ export interface FaultsParts {
   readonly swarm: Swarm;
   readonly here: Scope;
   readonly cluster: VirtualCluster;
+  readonly engine: VirtualEngine | undefined;
   readonly gateways: readonly VirtualGateway[];
   readonly devices: readonly ScriptedDevice<VirtualSocket>[];
   readonly sdks: readonly SdkDevice[];
@@ -40,6 +43,7 @@ export class Faults {
   #storeEnds = 0;
   #renewals = 0;
   readonly #cluster: ClusterFaults;
+  readonly engine: EngineFaults | undefined;
   /** How many of each kind there were. */
   readonly inflicted: Map<FaultKind, number> = new Map();
 
@@ -47,13 +51,24 @@ export class Faults {
     this.#parts = parts;
     // A new leader pushes what it applies from then on, as a new Link does.
     this.#haveLinksBroken =
-      parts.swarm.node.linkWindowBytes < 1 << 20 || parts.cluster.nodes.length > 1;
+      parts.swarm.node.linkWindowBytes < 1 << 20 ||
+      parts.cluster.nodes.length > 1 ||
+      parts.engine !== undefined;
     this.#cluster = new ClusterFaults({
       ...parts,
       crash: (how, restartMs, node) => this.crash(how, restartMs, node),
       restart: (node, restartMs) => this.#restart(restartMs, node),
       startLater: (restartMs, node) => this.#restartLater(restartMs, node),
     });
+    const { engine } = parts;
+    this.engine =
+      engine &&
+      new EngineFaults({
+        ...parts,
+        engine,
+        isQuiet: () => this.#cluster.isQuiet,
+        crash: (how, restartMs, node) => this.crash(how, restartMs, node),
+      });
   }
 
   /** The disk was made to fail: the store may end for it. */
@@ -148,9 +163,20 @@ export class Faults {
           node,
         );
       default:
-        if (!this.#cluster.inflict(fault.kind, chance, node))
-          this.inflicted.set(fault.kind, (this.inflicted.get(fault.kind) ?? 1) - 1);
+        return this.#inflictBeyond(fault.kind, chance, node);
     }
+  }
+
+  /** What concerns more than one node. What could not be done now is not counted. */
+  #inflictBeyond(
+    kind: ClusterFaultKind | EngineFaultKind,
+    chance: Chance,
+    node: VirtualNode,
+  ): void {
+    const isDone = isOfEngine(kind)
+      ? this.engine?.inflict(kind, chance, node) === true
+      : this.#cluster.inflict(kind, chance, node);
+    if (!isDone) this.inflicted.set(kind, (this.inflicted.get(kind) ?? 1) - 1);
   }
 
   #jump(ms: number, node: VirtualNode): void {
@@ -195,6 +221,7 @@ export class Faults {
       node.medium.faults = {};
     }
     cluster.heal();
+    this.#parts.engine?.heal();
     this.#cluster.heal();
     for (const gateway of gateways) {
       for (const { replica } of cluster.nodes) {
@@ -263,4 +290,8 @@ export class Faults {
     };
     medium.faults = isRead ? { beforeRead: fail } : { beforeWrite: fail };
   }
+}
+
+function isOfEngine(kind: FaultKind): kind is EngineFaultKind {
+  return ENGINE_FAULTS.some((one) => one === kind);
 }

@@ -5,7 +5,7 @@
 import { CLUSTER_FAULTS } from './cluster-faults.ts';
 import { Chance } from './chance.ts';
 import type { Life } from './long-run.ts';
-import { FAULTS, swarmOf, type Fault, type Swarm } from './swarm.ts';
+import { FAULTS, onEngine, swarmOf, type Fault, type Swarm } from './swarm.ts';
 
 const MINUTE_MS = 60_000;
 /** Heartbeats are most of what a quiet cluster does: with slower ones a world costs a quarter. */
@@ -15,7 +15,11 @@ const BUNCHED = 0.4;
 const KEPT_BYTES_MIN = 32_768;
 const FIVE_NODES = 0.1;
 
-export function lifeOf({ seed, nodes, minutes }: Life): Swarm {
+export function lifeOf(life: Life): Swarm {
+  return life.hasEngine === true ? onEngine(ownLifeOf(life), 4 * MINUTE_MS) : ownLifeOf(life);
+}
+
+function ownLifeOf({ seed, nodes, minutes }: Life): Swarm {
   const chance = new Chance(seed).fork('swarm');
   const draw = chance.fork('life');
   const count = nodes === 3 && draw.is(FIVE_NODES) ? 5 : nodes;

@@ -9,6 +9,7 @@ export interface Life {
   readonly seed: number;
   readonly nodes: number;
   readonly minutes: number;
+  readonly hasEngine?: boolean;
 }
 
 interface LongRunOptions extends Omit<Life, 'seed'> {
@@ -56,7 +57,7 @@ export class LongRun {
     const { hours, nodes, minutes, say } = this.#options;
     if (this.#hours < hours)
       say(
-        `go on: npm run sim -- --nodes ${nodes} --minutes ${minutes} --hours ${(hours - this.#hours).toFixed(1)} --seed ${this.#next}`,
+        `go on: npm run sim -- --nodes ${nodes} --minutes ${minutes} --hours ${(hours - this.#hours).toFixed(1)} --seed ${this.#next}${this.#flag}`,
       );
     return this.#failed.length;
   }
@@ -64,8 +65,8 @@ export class LongRun {
   async #work(): Promise<void> {
     let worker: Worker | undefined;
     while (this.#mayBegin) {
-      const { nodes, minutes } = this.#options;
-      const life = { seed: this.#next++, nodes, minutes };
+      const { nodes, minutes, hasEngine = false } = this.#options;
+      const life = { seed: this.#next++, nodes, minutes, hasEngine };
       this.#underWay++;
       worker ??= new Worker(new URL('./long-run-thread.ts', import.meta.url));
       const outcome = await outcomeOf(worker, life);
@@ -78,6 +79,10 @@ export class LongRun {
       }
     }
     await worker?.terminate();
+  }
+
+  get #flag(): string {
+    return this.#options.hasEngine === true ? ' --engine' : '';
   }
 
   get #hours(): number {
@@ -99,7 +104,9 @@ export class LongRun {
   #broke({ seed, nodes, minutes }: Life, violations: readonly string[]): void {
     const { say } = this.#options;
     this.#failed.push(seed);
-    say(`seed ${seed} FAILED: npm run sim -- --nodes ${nodes} --minutes ${minutes} --seed ${seed}`);
+    say(
+      `seed ${seed} FAILED: npm run sim -- --nodes ${nodes} --minutes ${minutes} --seed ${seed}${this.#flag}`,
+    );
     for (const violation of violations.slice(0, VIOLATIONS_SHOWN)) say(`    ${violation}`);
   }
 

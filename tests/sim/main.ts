@@ -1,5 +1,5 @@
 /**
- * npm run sim -- --seed 42 [--acts N] [--nodes 1|3] [--trace] | --seeds 1..200
+ * npm run sim -- --seed 42 [--acts N] [--nodes 1|3] [--engine] [--trace] | --seeds 1..200
  * npm run sim -- --nodes 3 --hours 200 [--seed 1] [--minutes 20] [--workers 2]
  */
 import { availableParallelism } from 'node:os';
@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 import { Chance } from './chance.ts';
 import { lifeOf } from './lives.ts';
 import { LongRun } from './long-run.ts';
-import { swarmOf } from './swarm.ts';
+import { onEngine, swarmOf, type Swarm } from './swarm.ts';
 import { World } from './world.ts';
 
 const ACTS = 150;
@@ -23,6 +23,7 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     hours: { type: 'string' },
     workers: { type: 'string' },
+    engine: { type: 'boolean' },
     trace: { type: 'boolean' },
   },
 });
@@ -30,6 +31,8 @@ const { values } = parseArgs({
 const [first, last] = rangeOf(values.seed ?? values.seeds ?? '1..100');
 const acts = Number(values.acts ?? ACTS);
 const nodes = values.nodes === undefined ? undefined : Number(values.nodes);
+const hasEngine = values.engine === true;
+const totals = new Map<string, number>();
 const started = performance.now();
 let worlds = 0;
 let failed = 0;
@@ -44,6 +47,7 @@ if (values.hours !== undefined) {
     firstSeed: values.seed === undefined ? 1 : first,
     nodes: nodes ?? 3,
     minutes: Number(values.minutes ?? MINUTES),
+    hasEngine,
     hours: Number(values.hours),
     workers: Number(values.workers ?? availableParallelism()),
     say,
@@ -54,12 +58,14 @@ for (let seed = first; seed <= last; seed++) {
   worlds++;
   const swarm =
     values.minutes === undefined
-      ? swarmOf(seed, new Chance(seed).fork('swarm'), acts, nodes)
-      : lifeOf({ seed, nodes: nodes ?? 3, minutes: Number(values.minutes) });
+      ? shortSwarmOf(seed)
+      : lifeOf({ seed, nodes: nodes ?? 3, minutes: Number(values.minutes), hasEngine });
   const trace = values.trace === true ? say : undefined;
   const outcome = await new World(swarm, trace).run();
   events += outcome.counts['events'] ?? 0;
   virtualMs += outcome.counts['virtualMs'] ?? 0;
+  for (const [name, count] of Object.entries({ ...outcome.counts, ...outcome.faults }))
+    totals.set(name, (totals.get(name) ?? 0) + count);
   const isOne = first === last;
   if (isOne) say(JSON.stringify(swarm));
   if (isOne) say(JSON.stringify({ ...outcome.counts, ...outcome.faults, digest: outcome.digest }));
@@ -67,14 +73,20 @@ for (let seed = first; seed <= last; seed++) {
   failed++;
   process.exitCode = 1;
   say(
-    `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}`,
+    `seed ${seed} FAILED: npm run sim -- --seed ${seed}${acts === ACTS ? '' : ` --acts ${acts}`}${values.minutes === undefined ? '' : ` --minutes ${values.minutes}`}${nodes === undefined ? '' : ` --nodes ${nodes}`}${hasEngine ? ' --engine' : ''}`,
   );
   for (const violation of outcome.violations.slice(0, 8)) say(`    ${violation}`);
 }
+if (hasEngine && worlds > 1) say(JSON.stringify(Object.fromEntries(totals)));
 const seconds = (performance.now() - started) / 1000;
 say(
   `${worlds} worlds, ${failed} failed, ${events} events, ${(virtualMs / 3_600_000).toFixed(2)} virtual hours in ${seconds.toFixed(1)} s`,
 );
+
+function shortSwarmOf(seed: number): Swarm {
+  const swarm = swarmOf(seed, new Chance(seed).fork('swarm'), acts, nodes);
+  return hasEngine ? onEngine(swarm) : swarm;
+}
 
 function rangeOf(given: string): [number, number] {
   const [low, high] = given.split('..').map(Number);

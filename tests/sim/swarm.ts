@@ -6,7 +6,9 @@ import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import { KEPT_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
 import { DEFAULT_LIMITS } from '../../gateways/testing/default-limits.ts';
 import { CLUSTER_FAULTS, type ClusterFaultKind } from './cluster-faults.ts';
-import type { Chance } from './chance.ts';
+import { Chance } from './chance.ts';
+import { ENGINE_FAULTS, type EngineFaultKind } from './engine-faults.ts';
+import type { EngineSettings } from './virtual-engine.ts';
 import type { NodeSettings } from './virtual-node.ts';
 
 export const FAULTS = [
@@ -26,7 +28,7 @@ export const FAULTS = [
   'disk-full',
   'clock-jump',
 ] as const;
-export type FaultKind = (typeof FAULTS)[number] | ClusterFaultKind;
+export type FaultKind = (typeof FAULTS)[number] | ClusterFaultKind | EngineFaultKind;
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -56,6 +58,8 @@ export interface Swarm {
   readonly isOneProcess: boolean;
   readonly faults: readonly Fault[];
   readonly node: NodeSettings;
+  /** Absent = the nodes keep their logs themselves, and know of no engine. */
+  readonly engine?: EngineSettings;
 }
 
 export const EPOCH = 1_800_000_000;
@@ -67,6 +71,40 @@ export function swarmOf(seed: number, chance: Chance, acts: number, nodes?: numb
   const count = nodes ?? (chance.fork('nodes').is(CLUSTERS) ? 3 : 1);
   const swarm = swarmOfOne(seed, chance, acts);
   return count === 1 ? swarm : clusterOf(swarm, count, chance.fork('cluster'));
+}
+
+/** The same world beside an engine, with faults of its own: one of each kind in about `pauseMs`. */
+export function onEngine(swarm: Swarm, pauseMs = 4000): Swarm {
+  const chance = new Chance(swarm.seed).fork('engine');
+  const { chaosMs } = swarm;
+  const beginsOnEngine = chance.is(0.6);
+  const kinds = ENGINE_FAULTS.filter(
+    (kind) => chance.is(0.5) || (kind === 'move' && !beginsOnEngine),
+  );
+  const faults = kinds.flatMap((kind) =>
+    Array.from({ length: Math.ceil(chaosMs / pauseMs) }, () => ({
+      kind,
+      atMs: chance.unit() * chaosMs,
+      seed: chance.between(1, 2 ** 30),
+    })),
+  );
+  const { limits } = swarm.node;
+  return {
+    ...swarm,
+    faults: [...swarm.faults, ...faults].sort((a, b) => a.atMs - b.atMs),
+    node: { ...swarm.node, limits: { ...limits, shards: Math.min(limits.shards, 4) } },
+    engine: {
+      beginsOnEngine,
+      storageMaxMs: chance.pick([1, 20, 200]),
+      snapshots: {
+        bytesMin: chance.pick([500, 5000, 1 << 20]),
+        ageMs: chance.pick([5000, 60_000, 12 * 3_600_000]),
+        keptMs: chance.pick([0, 1000, 60_000]),
+        lookMs: chance.pick([100, 1000]),
+        partBytes: chance.pick([4096, 1 << 20]),
+      },
+    },
+  };
 }
 
 /** The same people and phones before several nodes. */

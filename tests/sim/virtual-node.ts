@@ -27,6 +27,7 @@ import { IDLE_MARK_MS } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
 import type { Chance } from './chance.ts';
 import type { VirtualAccounts } from './virtual-accounts.ts';
+import type { VirtualEngine } from './virtual-engine.ts';
 import { VirtualLink } from './virtual-link.ts';
 import type { Scope, VirtualTime } from './virtual-time.ts';
 import type { Weakness } from './weak-twins.ts';
@@ -57,6 +58,7 @@ export interface NodeParts {
   readonly renew: (node: VirtualNode) => void;
   /** Parts replaced by weak twins; empty in a sound world. */
   readonly weakness: Weakness;
+  readonly engine: VirtualEngine | undefined;
 }
 
 /** What the network between nodes does for one of them. */
@@ -153,6 +155,7 @@ export class VirtualNode {
       replica: this.replica,
       nodes: this.voters,
       isJoining: this.#isJoining,
+      engines: this.#parts.engine?.optionsOf(this.replica, scope),
       connectPeer: (to) => this.#network.connectPeer(this, to),
       machine:
         weakness.machine ??

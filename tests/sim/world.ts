@@ -25,6 +25,7 @@ import { SdkPeople } from './sdk-people.ts';
 import type { Swarm } from './swarm.ts';
 import { VirtualAccounts, type Account } from './virtual-accounts.ts';
 import { VirtualCluster } from './virtual-cluster.ts';
+import { VirtualEngine } from './virtual-engine.ts';
 import { VirtualGateway } from './virtual-gateway.ts';
 import type { NodeParts, VirtualNode } from './virtual-node.ts';
 import { VirtualSocket, type DeviceSocketEvents } from './virtual-socket.ts';
@@ -61,6 +62,7 @@ export class World {
   readonly people: People;
   readonly sdkPeople: SdkPeople;
   readonly cluster: VirtualCluster;
+  readonly engine: VirtualEngine | undefined;
   readonly gateways: VirtualGateway[] = [];
   readonly faults: Faults;
   readonly events: HistoryEvent[] = [];
@@ -69,6 +71,7 @@ export class World {
   readonly #here: Scope;
   readonly #hash: Hash = createHash('sha256');
   #messages = 0;
+  #lastDisksLost = false;
 
   constructor(swarm: Swarm, trace?: (line: string) => void, weakness: Weakness = {}) {
     holdReferences();
@@ -81,7 +84,11 @@ export class World {
         `${scope.name} threw: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
       );
     this.accounts = new VirtualAccounts(this.chance.fork('accounts'));
+    this.engine =
+      swarm.engine &&
+      new VirtualEngine(swarm.engine, this.time.scope('engine'), this.chance.fork('engine'));
     const parts: NodeParts = {
+      engine: this.engine,
       time: this.time,
       chance: this.chance.fork('node'),
       accounts: this.accounts,
@@ -107,6 +114,7 @@ export class World {
       swarm,
       here: this.#here,
       cluster: this.cluster,
+      engine: this.engine,
       gateways: this.gateways,
       devices: this.devices,
       sdks: this.sdks,
@@ -189,7 +197,12 @@ export class World {
     const before = await this.readAll();
     for (const gateway of this.gateways) gateway.end();
     const { members } = this.cluster;
+    // With an engine the last power cut takes all disks with it.
+    const areDisksLost = this.faults.engine?.mayLoseDisks === true;
     for (const node of members) node.end('power');
+    this.engine?.storage.crash();
+    if (areDisksLost) for (const node of members) node.replaceDisk();
+    this.#lastDisksLost = areDisksLost;
     for (const node of members) this.cluster.cut(node);
     for (const node of members) node.start();
     for (const gateway of this.gateways) gateway.start();
@@ -315,7 +328,7 @@ export class World {
   }
 
   #laggards(): string[] {
-    const late: string[] = [];
+    const late = this.faults.engine?.isMoving === true ? ['the move of the logs'] : [];
     const heads = new Map<string, number>();
     for (const device of this.devices)
       for (const c of device.conversations.values())
@@ -385,6 +398,18 @@ export class World {
       lives: this.cluster.nodes.reduce((sum, { lives }) => sum + lives, 0),
       storeEnds: this.faults.storeEnds,
       renewals: this.faults.renewals,
+      ...this.#engineCounts(),
+    };
+  }
+
+  #engineCounts(): Record<string, number> {
+    if (this.engine === undefined) return {};
+    const { liberties, shards } = this.engine.logs;
+    return {
+      ...liberties,
+      trimmedShards: shards.filter(({ trimmed }) => trimmed > 0).length,
+      moves: this.faults.engine?.moves ?? 0,
+      lastDisksLost: Number(this.#lastDisksLost),
     };
   }
 
@@ -399,6 +424,9 @@ export class World {
       warn: (message, fields) => say('warn', message, fields),
       error: (message, fields) => {
         say('error', message, fields);
+        // A weak engine fails now and then, and that is said.
+        if (this.engine !== undefined && message.startsWith('the log engine cannot be used'))
+          return;
         if (!this.faults.isDiskGuilty) this.broken(`error: ${message} ${text(fields?.cause)}`);
       },
       with: () => log,

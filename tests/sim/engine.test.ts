@@ -1,0 +1,69 @@
+/** A short form of `npm run sim -- --engine`: whole clusters on an engine that takes every liberty of its contract. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { Chance } from './chance.ts';
+import { onEngine, swarmOf } from './swarm.ts';
+import { World, type Outcome } from './world.ts';
+
+const WORLDS = 8;
+const ACTS = 60;
+
+function worldOf(seed: number, acts: number = ACTS): World {
+  return new World(onEngine(swarmOf(seed, new Chance(seed).fork('swarm'), acts)));
+}
+
+describe('a simulated world on a weak engine (R016)', function () {
+  this.timeout(240_000);
+
+  it('keeps every promise, with the same history for the same seed', async () => {
+    const outcomes: Outcome[] = [];
+    for (let seed = 1; seed <= WORLDS; seed++) {
+      const outcome = await worldOf(seed).run();
+      assert.deepEqual(
+        outcome.violations,
+        [],
+        `npm run sim -- --engine --seed ${seed} --acts ${ACTS}`,
+      );
+      outcomes.push(outcome);
+    }
+    assert.deepEqual(await worldOf(1).run(), outcomes[0]);
+    for (const met of [
+      'doubled',
+      'rejected',
+      'late',
+      'trimmedShards',
+      'moves',
+      'lastDisksLost',
+      'engine-away',
+    ])
+      assert.ok(
+        outcomes.some(({ counts, faults }) => (counts[met] ?? faults[met] ?? 0) > 0),
+        met,
+      );
+  });
+
+  it('serves no deleted text out of a block that was read while the flush that erases it ended', async () => {
+    for (const seed of [68, 85]) assert.deepEqual((await worldOf(seed, 100).run()).violations, []);
+  });
+
+  it('an engine that loses the end of its logs together with all disks is caught', async () => {
+    const quiet = onEngine(swarmOf(1, new Chance(1).fork('swarm'), ACTS, 1));
+    assert.ok(quiet.engine);
+    const snapshots = { ...quiet.engine.snapshots, bytesMin: 1 << 30, ageMs: 3_600_000 };
+    const engine = { ...quiet.engine, snapshots, beginsOnEngine: true };
+    const world = new World({ ...quiet, engine, faults: [], sdkShare: 0, isAboutPhones: false });
+    const replaceDisk = world.node.replaceDisk.bind(world.node);
+    world.node.replaceDisk = (): void => {
+      replaceDisk();
+      for (const log of world.engine?.logs.shards ?? []) {
+        const records = log.records.slice(0, Math.ceil(log.records.length / 2));
+        Object.assign(log, { records, last: records.at(-1)?.position ?? log.last });
+      }
+    };
+    const { violations } = await world.run();
+    assert.ok(
+      violations.some((one) => /^lost/.test(one)),
+      violations.join('; '),
+    );
+  });
+});

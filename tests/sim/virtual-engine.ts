@@ -1,0 +1,81 @@
+/**
+ * What a world with an engine has beside its nodes: the engine, which takes every liberty of its contract, media storage
+ * with the snapshots, what goes wrong with both, and an operator who moves the logs there and back.
+ */
+import type { EngineOptions } from '../../broker/runtime/log/engine-lines.ts';
+import type { SnapshotLimits } from '../../broker/runtime/snapshots/contract.ts';
+import { CHECKSUM_SEAL, MemorySnapshots } from '../../broker/runtime/testing/memory-snapshots.ts';
+import {
+  MemoryLogs,
+  type MemoryLogEngine,
+} from '../../storage-engine/log-engines/memory-log-engine.ts';
+import type { Chance } from './chance.ts';
+import type { Scope } from './virtual-time.ts';
+
+export interface EngineSettings {
+  /** Else the logs begin with the nodes, and may be moved. */
+  readonly beginsOnEngine: boolean;
+  readonly snapshots: SnapshotLimits;
+  readonly storageMaxMs: number;
+}
+
+export const ENGINE_URL = 'memory://logs';
+
+export class VirtualEngine {
+  readonly logs: MemoryLogs;
+  readonly storage: MemorySnapshots = new MemorySnapshots();
+  /** PARLEY_LOG_URL, as processes find it at their start. */
+  setting: string | undefined;
+  readonly #settings: EngineSettings;
+  readonly #chance: Chance;
+  /** By replica, the connections of its newest process. */
+  readonly #ends = new Map<number, MemoryLogEngine[]>();
+  readonly #cutOff = new Set<number>();
+
+  constructor(settings: EngineSettings, scope: Scope, chance: Chance) {
+    this.#settings = settings;
+    this.#chance = chance;
+    this.logs = new MemoryLogs({ timers: scope, random: chance.fork('logs'), isWeak: true });
+    this.setting = settings.beginsOnEngine ? ENGINE_URL : undefined;
+  }
+
+  /** For one process of a node. */
+  optionsOf(replica: number, scope: Scope): EngineOptions {
+    const { snapshots, storageMaxMs } = this.#settings;
+    const chance = this.#chance.fork(scope.name);
+    for (const end of this.#ends.get(replica) ?? []) void end.close();
+    const ends: MemoryLogEngine[] = [];
+    this.#ends.set(replica, ends);
+    return {
+      url: this.setting,
+      open: () => {
+        const end = this.logs.connect(scope);
+        end.isCutOff = this.#cutOff.has(replica);
+        ends.push(end);
+        return end;
+      },
+      seal: {
+        seal: (_, bytes) => CHECKSUM_SEAL.wrap(bytes),
+        open: (_, bytes) => CHECKSUM_SEAL.unwrap(bytes),
+      },
+      snapshots: this.storage.options(
+        snapshots,
+        (run) => void scope.after(chance.delay(0.1, storageMaxMs), run),
+      ),
+    };
+  }
+
+  /** This node alone cannot reach the engine, or can again. */
+  cutOff(replica: number, isCutOff: boolean): void {
+    if (isCutOff) this.#cutOff.add(replica);
+    else this.#cutOff.delete(replica);
+    for (const end of this.#ends.get(replica) ?? []) end.isCutOff = isCutOff;
+  }
+
+  /** It stays weak: that is no fault. */
+  heal(): void {
+    this.logs.isAway = false;
+    this.storage.isAway = false;
+    for (const replica of this.#cutOff) this.cutOff(replica, false);
+  }
+}
