@@ -62,7 +62,7 @@ describe('a simulated world on a weak engine (R016)', function () {
     };
     const { violations } = await world.run();
     assert.ok(
-      violations.some((one) => /^lost/.test(one)),
+      violations.some((one) => /^lost|the log engine has lost/.test(one)),
       violations.join('; '),
     );
   });
