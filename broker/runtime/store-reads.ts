@@ -367,6 +367,8 @@ export class LocalStoreReads implements StoreReads {
     if (from > through) return [];
     const { reads } = this.#parts;
     const { conversation } = extent;
+    // A flush may end, and forget its erasures, while a block from before it is on its way here.
+    const erased = this.#of(conversation).erasures.of(conversation);
     const rows =
       reads.rowsNow(extent, from, through) ??
       (await this.#stored(() => reads.rows(extent, from, through)));
@@ -382,7 +384,8 @@ export class LocalStoreReads implements StoreReads {
     return rows.map((read, i) => {
       const sequence = from + i;
       // Until the next flush a stored block may still hold a deleted body.
-      const row = erasures.has(conversation, sequence) ? redactedRow(read) : read;
+      const isErased = erased?.has(sequence) === true || erasures.has(conversation, sequence);
+      const row = isErased ? redactedRow(read) : read;
       const pending = overlays.get(conversation, sequence)?.value ?? before.get(sequence);
       return { sequence, row, overlay: pending ?? stored.get(sequence)?.value ?? EMPTY };
     });

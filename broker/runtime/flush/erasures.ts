@@ -38,6 +38,12 @@ export class Erasures {
     return this.#rows.size > 0 && this.#rows.get(conversation)?.has(sequence) === true;
   }
 
+  /** Those of a conversation as of now; undefined = it has none. */
+  of(conversation: Uint8Array): ReadonlySet<number> | undefined {
+    const rows = this.#rows.size === 0 ? undefined : this.#rows.get(conversation);
+    return rows && new Set(rows);
+  }
+
   /** Held rows whose bodies stand in stored blocks alone. */
   held(conversation: Uint8Array): readonly number[] {
     const isOf = (one: Erasure): boolean => one.isHeld === true && isSame(one, { conversation });
