@@ -25,6 +25,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'KeepMessages',
   'RemoveHold',
   'MailInvites',
+  'MoveLogs',
   'RemoveFactors',
   'ResetPassword',
   'RotateWebhook',
@@ -33,6 +34,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'SetUserRole',
   'StartBackupAt',
   'StartExport',
+  'StepLogMove',
 ]);
 /** They go on while the database of the accounts is away. */
 const MACHINE: ReadonlySet<string> = new Set([

@@ -67,7 +67,7 @@ async function judge(
   scripts: ReadonlyMap<string, string>,
 ): Promise<Verdict> {
   const room = join(folder, 'broker/consensus');
-  for (const file of ['invariant.ts', 'testing/seeded-random.ts'])
+  for (const file of ['bytes.ts', 'invariant.ts', 'testing/seeded-random.ts'])
     cpSync(join(CORE, file), join(folder, 'core', file));
   cpSync(ROOM, room, {
     recursive: true,

@@ -52,7 +52,7 @@ const UNUSED_MS = 10_000;
 const FAULTS: Readonly<Record<ChainFault, string>> = {
   lacking:
     'this node lacks more of a shard than the log engine holds: it waits for a snapshot or another node',
-  lost: 'the log engine has lost or damaged records that it had acknowledged: the shard stands still until they are back, or until parley recover takes the logs off the engine',
+  lost: 'the log engine has lost or damaged records that it had acknowledged: the shard stands still until they are back, or until parley recover --force takes the logs off the engine',
 };
 
 export class EngineLines implements EngineAccess {

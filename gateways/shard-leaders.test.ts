@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { ShardLeaders } from './shard-leaders.ts';
+
+describe('a store that cannot use the log engine', () => {
+  it('makes a shard unavailable only while no other leads it', () => {
+    const leaders = new ShardLeaders(2, 3);
+    leaders.leads(0, 1, 5);
+    for (const shard of [0, 1]) leaders.engineAway(shard);
+    assert.deepEqual([leaders.isUnavailable(0), leaders.isUnavailable(1)], [false, true]);
+    leaders.leads(1, 2, 5);
+    assert.deepEqual([leaders.isUnavailable(1), leaders.isEngineAway], [false, false]);
+  });
+
+  it('is believed for a second, unless it says so again', () => {
+    const leaders = new ShardLeaders(1, 1);
+    leaders.engineAway(0);
+    for (let look = 0; look < 4; look++) {
+      assert.ok(leaders.isUnavailable(0));
+      leaders.look();
+    }
+    assert.ok(!leaders.isUnavailable(0));
+  });
+});
