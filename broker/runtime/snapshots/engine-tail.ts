@@ -15,8 +15,11 @@ import { KeeperHistory, eraOf } from '../../consensus/keeper.ts';
 import { decodeApplied } from '../flush/shard-meta.ts';
 import type { Snapshot } from './contract.ts';
 
-/** kept: the engine still keeps the log. left: the log has moved on. trimmed: records behind the snapshot are gone. */
-export type Tail = 'kept' | 'left' | 'trimmed';
+/**
+ * kept: the engine still keeps the log. left: the log has moved on. trimmed: records behind the snapshot are gone.
+ * lost: the engine has less than the snapshot, so it cannot say whether the log has moved on.
+ */
+export type Tail = 'kept' | 'left' | 'trimmed' | 'lost';
 
 /** As of a moment after the call. Rejects if the engine cannot be read. */
 export async function tailBehind(
@@ -27,8 +30,9 @@ export async function tailBehind(
   const { shard, keeper } = snapshot;
   const { first = 1, last = 0 } = (await engine.bounds())[shard] ?? {};
   if (first > keeper.position + 1) return 'trimmed';
-  // If the engine has lost records, the replica names that; with the snapshot it has something to be recovered from.
-  if (last <= keeper.position) return 'kept';
+  // The claim of the snapshot's writer was there once.
+  if (last < Math.max(1, keeper.position)) return 'lost';
+  if (last === keeper.position) return 'kept';
   let feed: Feed | undefined;
   try {
     return await new Promise<Tail>((resolve, reject) => {

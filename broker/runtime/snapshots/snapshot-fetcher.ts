@@ -113,6 +113,11 @@ export class SnapshotFetcher {
     const url = engines.urlFor(snapshot.keeper.url);
     const tail = await engines.using(url, (engine) => tailBehind(snapshot, engine, recordSeal));
     if (tail === 'left') return refuse('its log has left the engine since the last snapshot');
+    // A node that is alone has nobody to vote for, and with the snapshot something to be recovered from.
+    if (tail === 'lost' && this.#parts.nodes.length > 1)
+      return refuse(
+        'the engine has less than the last snapshot: it was emptied, or has lost records',
+      );
     if (tail === 'trimmed')
       return refuse(
         `the engine is trimmed beyond ${folder}/${snapshot.name}, and there is no newer one`,

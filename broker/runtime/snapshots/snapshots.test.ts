@@ -171,6 +171,11 @@ describe('snapshots of logs on an engine', function () {
     await site.heard(/its log has left the engine/);
     await on.cluster.advance(5000);
     assert.equal(on.leader, 0);
+    // Nor when the engine, which nobody needs any more, is emptied.
+    for (const log of on.logs.shards) Object.assign(log, { records: [], trimmed: 0, last: 0 });
+    await site.heard(/it was emptied/);
+    await on.cluster.advance(5000);
+    assert.equal(on.leader, 0);
     await on.cluster.revive(1);
     await on.agree();
   });
