@@ -1,4 +1,7 @@
 /** `npm run bench -- <scenario> [options]`: starts the server itself unless given a URL. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { capacity } from './capacity.ts';
 import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
@@ -17,9 +20,15 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-type RunOptions = BenchOptions & { readonly runs: number; readonly costs?: string };
+type RunOptions = BenchOptions & {
+  readonly runs: number;
+  readonly costs?: string;
+  readonly logUrl?: string;
+};
 
 async function run(name: string, options: RunOptions): Promise<void> {
+  if (options.logUrl !== undefined && options.runs > 1)
+    program.error('--log-url holds the logs of one server: give each run a place of its own');
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
     const report = await once(name, options);
@@ -30,8 +39,12 @@ async function run(name: string, options: RunOptions): Promise<void> {
   const report = medians(reports) as Report;
   for (const [field, value] of Object.entries(report))
     process.stderr.write(`${field.padEnd(24)} ${JSON.stringify(value)}\n`);
-  const terms = { durability: 'synced before commit', tls: options.tls, replicas: options.nodes };
-  say(JSON.stringify({ scenario: name, ...terms, options, ...report }));
+  // The URL may hold a password.
+  const { logUrl, ...shown } = options;
+  const durability =
+    logUrl === undefined ? 'synced before commit' : `as ${logUrl.split(':')[0]} is set up`;
+  const terms = { durability, tls: options.tls, replicas: options.nodes };
+  say(JSON.stringify({ scenario: name, ...terms, options: shown, ...report }));
 }
 
 async function once(name: string, options: RunOptions): Promise<Report> {
@@ -39,25 +52,35 @@ async function once(name: string, options: RunOptions): Promise<Report> {
   if (name === 'capacity') return capacity(options, options.costs);
   const scenario = SCENARIOS[name];
   if (scenario === undefined) throw new TypeError(`no scenario ${name}`);
-  const server = await serverFor(name, options);
+  // Snapshots of logs in an engine lie in media storage, which all nodes share.
+  const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
+  const { logUrl } = options;
+  const engine = logUrl === undefined ? {} : { PARLEY_LOG_URL: logUrl, PARLEY_MEDIA_DIR: mediaDir };
+  let server: ServerUnderLoad | undefined;
   try {
+    server = await serverFor(name, options, engine);
     return await scenario(server, options);
   } finally {
-    await server.stop();
+    await server?.stop();
+    rmSync(mediaDir, { recursive: true, force: true });
   }
 }
 
-function serverFor(name: string, { url, nodes, tls }: BenchOptions): Promise<ServerUnderLoad> {
+function serverFor(
+  name: string,
+  { url, nodes, tls }: BenchOptions,
+  engine: Readonly<Record<string, string>>,
+): Promise<ServerUnderLoad> {
   if (url !== undefined) return serverAt(url);
   // With one shard one node leads everything.
-  if (name === 'failover') return startCluster({ PARLEY_SHARDS: '1' });
+  if (name === 'failover') return startCluster({ ...engine, PARLEY_SHARDS: '1' });
   // The push service that is played is on this machine.
   const own = {
     push: { PARLEY_PUSH_PRIVATE: 'on' },
     console: { PARLEY_RATE_LIMITS: 'off' },
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
-  const settings = { ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
+  const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
   return nodes === 1 ? startServer(settings) : startCluster(settings, nodes);
 }
 
@@ -83,6 +106,12 @@ const program = new Command('bench')
   .option('--url <url>', 'a server that runs already (else one is started here)')
   .addOption(
     new Option(
+      '--log-url <url>',
+      'an empty place in a log engine for the server that is started here',
+    ).conflicts('url'),
+  )
+  .addOption(
+    new Option(
       '--nodes <n>',
       'nodes of the server that is started here: 1, or 3 and more as one cluster',
     )
@@ -100,7 +129,7 @@ const program = new Command('bench')
   .addOption(number('away', 600, 'seconds at `rate` that a node misses (rejoin)'))
   .option('--wiped', 'it loses its disk as well (rejoin)', false)
   .addOption(number('members', 500, 'members online (group)'))
-  .addOption(number('megabytes', 1000, 'stored before it is copied (backup); of the file (file)'))
+  .addOption(number('megabytes', 1000, 'stored first (backup, empty); of the file (file)'))
   .addOption(number('messages', 100_000, 'messages to search in, or to bring in (search, import)'))
   .addOption(number('accounts', 100_000, 'accounts that an operator looks at (console)'))
   .addOption(number('connections', 10_000, 'idle connections (idle)'))

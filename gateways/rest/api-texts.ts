@@ -29,7 +29,7 @@ Users.ListContacts: Your friends and those whom you block, page by page. The las
 Reports.Create: Tells those who run the server what is wrong with a person (\`userId\`), or with up to 10 messages of one person (\`conversationId\`, \`sequences\`). They get the messages as they stand now. Nobody else is told. The same \`requestId\` again is the same report.
 Bots.SetCommands: For bots: the commands that people are offered where the bot is, at most 50, instead of those of before.
 Bots.Press: Presses a button of a message. Its bot gets an event, at once or when it is there again. With the same \`requestId\` it hears of it once. Reasons: MESSAGE_UNKNOWN, BAD_FIELD (the message has no such button any more), USER_UNKNOWN (the bot has left), BLOCKED.
-Bots.Run: Gives a bot one of its hidden commands, which nobody else sees. Others are sent as messages.
+Bots.Run: Gives a bot one of its hidden commands, which nobody else sees. Others are sent as messages. In an encrypted group it is refused with \`ENCRYPTION_MISMATCH\`.
 Bots.CreateHook: For owners and admins of a group: makes an incoming webhook. \`path\` stands behind the server's address and is told this once. A group has at most 50.
 Bots.ListHooks: Newest first, without their paths.
 Bots.RevokeHook: Ends the URL within two seconds, and takes its name out of the group.
@@ -45,7 +45,7 @@ Devices.Update: Changes \`name\`, \`platform\`, and by \`push\` where notificati
 Devices.Remove: Signs the device out and forgets it.
 Devices.TestPush: Sends a notification to one's own device, and answers within 15 s with what the push service said.
 Keys.Put: Leaves keys by which others encrypt for you, and says that this device reads what is encrypted. \`packages\` are those that are left.
-Keys.Get: Public keys of up to 200 users, or your own. Who has none is absent. \`ready\`: each device of that account that was active within 30 days reads what is encrypted.
+Keys.Get: Public keys of up to 200 users, or your own. Who has none is absent. \`ready\`: each device of that account that was active within 30 days reads what is encrypted, and it is no bot.
 Keys.Claim: Takes a key package of each of up to 200 users, which nobody else gets. When an account has one left that is marked as its last, everybody gets that one.
 Keys.PutVault: Writes an entry that your devices share, sealed by them. \`version\` is that of the entry which this one replaces; without it there is none yet. An empty \`sealed\` takes the entry away.
 Keys.GetVault: Entries of your vault: up to 50 by their \`names\`, or all whose name begins with \`prefix\`, in the order of their names.

@@ -26,6 +26,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'KeepMessages',
   'RemoveHold',
   'MailInvites',
+  'MoveLogs',
   'RemoveFactors',
   'ResetPassword',
   'RotateWebhook',
@@ -34,6 +35,7 @@ const GRAVE: ReadonlySet<string> = new Set([
   'SetUserRole',
   'StartBackupAt',
   'StartExport',
+  'StepLogMove',
 ]);
 /** They go on while the database of the accounts is away. */
 const MACHINE: ReadonlySet<string> = new Set([
@@ -49,6 +51,9 @@ const MACHINE: ReadonlySet<string> = new Set([
   'ListBackups',
   'ListConversationIds',
   'ListTroubles',
+  'GetLogs',
+  'MoveLogs',
+  'StepLogMove',
   'ReleaseData',
   'RemoveNode',
   'StartBackup',
