@@ -91,6 +91,7 @@ export class ClusterService implements ClusterHandlers {
       config: parts.config,
       store: () => this.#store(),
       callsOf: (node) => this.#callsOf(node),
+      level: () => parts.cluster()?.level,
     });
   }
 

@@ -1,6 +1,7 @@
 /** What admin.v1 answers about who keeps the shards' logs, and the move from one keeper to the other. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isEngineEra } from '../../broker/consensus/keeper.ts';
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { EngineReport } from '../../broker/runtime/log/engine-lines.ts';
 import type { ShardReport, StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
@@ -25,6 +26,8 @@ interface LogServiceParts {
   /** Refuses while the node starts. */
   readonly store: () => LogsOfOperator;
   readonly callsOf: (node: number) => AdminCalls;
+  /** Up to which feature level the node takes part; undefined = it does not know its cluster yet. */
+  readonly level: () => number | undefined;
 }
 
 /** Within the time that a call over the HTTP port waits for its answer. */
@@ -41,9 +44,14 @@ export class LogService {
   readonly getLogs: AdminHandlers['getLogs'] = ({ own }) => (own ? this.#own() : this.#all());
 
   readonly stepLogMove: AdminHandlers['stepLogMove'] = async ({ url, check }) => {
-    const { config, store } = this.#parts;
+    const { config, store, level } = this.#parts;
     if (url !== '') {
       mustBeLogUrl(url);
+      if ((level() ?? FEATURE_LEVEL_MAX) < FEATURE_LEVEL_MAX)
+        throw new ParleyError(
+          'FEATURE_DISABLED',
+          'the upgrade is held, and the version before could not read logs that have moved: finish it first',
+        );
       mustHaveSnapshotPlace(config);
     }
     await store().stepLogMove(url === '' ? undefined : url, check);
