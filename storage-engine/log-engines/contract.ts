@@ -18,7 +18,7 @@ export interface StoredRecord extends ShardRecord {
 }
 
 /** Below what a Kafka broker takes by default. */
-export const RECORD_BYTES_MAX = 900 * 1024;
+export const RECORD_BYTES_MAX: number = 900 * 1024;
 
 /** What this engine, as it is set up, has done with a record when it acknowledges it. */
 export interface Durability {

@@ -52,7 +52,7 @@ export class KafkaBrokers {
   }
 
   /** Runs `attempt` until it succeeds or the time is up; after a failure it is asked anew who leads. */
-  async persist<T>(attempt: () => Promise<T>, attemptsMsMax = ATTEMPTS_MS_MAX): Promise<T> {
+  async persist<T>(attempt: () => Promise<T>, attemptsMsMax: number = ATTEMPTS_MS_MAX): Promise<T> {
     const endMs = performance.now() + attemptsMsMax;
     for (;;) {
       try {

@@ -5,7 +5,7 @@ import { misconfigured } from './engine-errors.ts';
 import { answerOf, BROKER_WAIT_MS, checkCode, type KafkaBrokers } from './kafka-brokers.ts';
 
 /** All that one request brings to one partition, which a broker takes or refuses whole. */
-export const BATCH_BYTES_MAX = RECORD_BYTES_MAX + 1024;
+export const BATCH_BYTES_MAX: number = RECORD_BYTES_MAX + 1024;
 const REPLICAS = 3;
 const CODES = { unknownTopic: 3, topicExists: 36 } as const;
 const TOPIC_RESOURCE = 2;

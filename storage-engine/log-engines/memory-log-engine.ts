@@ -38,7 +38,7 @@ export class MemoryLogs {
   readonly liberties = { rejected: 0, doubled: 0, late: 0 };
   readonly timers: Timers;
   readonly random: Random;
-  readonly watchers = new Set<() => void>();
+  readonly watchers: Set<() => void> = new Set();
   #logs: Logs | undefined;
   #shards: ShardLog[] = [];
 

@@ -8,7 +8,7 @@ import type { LogDriver, ReadRecords } from './log-driver.ts';
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 200;
 /** After a read of this much there may be more, and the next follows at once. */
-export const BEHIND = { records: 256, bytes: 128 * 1024 } as const;
+export const BEHIND = { records: 256, bytes: 131_072 } as const;
 
 /** `follow` makes a new one, by which a read that was under way is known to be void. */
 interface Cursor {
@@ -83,7 +83,8 @@ export class PollingFeed implements Feed {
 
   async #read(): Promise<void> {
     this.#isUrgent = false;
-    if (this.#cursors.size === 0) return;
+    // A feed that follows nothing lacks nothing, and would never learn that the engine is back.
+    if (this.#cursors.size === 0) return this.#tell(undefined);
     this.#isReading = true;
     const asked = new Map(this.#cursors);
     const from = [...asked].map(([shard, { after }]) => ({ shard, after }));
@@ -95,10 +96,7 @@ export class PollingFeed implements Feed {
       trouble = cause;
     }
     if (this.#isClosed) return;
-    if (this.#isTroubled !== (found === undefined)) {
-      this.#isTroubled = found === undefined;
-      this.#parts.listener.troubled(trouble);
-    }
+    this.#tell(trouble);
     const shown = found === undefined ? 0 : this.#show(found.records, asked);
     for (const { shard, after } of from)
       if (found?.trimmed.includes(shard) === true) this.#showTrimmed({ shard, after }, asked);
@@ -106,6 +104,12 @@ export class PollingFeed implements Feed {
     this.#pauseMs = shown > 0 ? PAUSE_MS_MIN : Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
     const isDue = found !== undefined && (this.#isUrgent || isBehind(found.records));
     this.#readAfter(isDue ? 0 : this.#pauseMs);
+  }
+
+  #tell(trouble: unknown): void {
+    if (this.#isTroubled === (trouble !== undefined)) return;
+    this.#isTroubled = trouble !== undefined;
+    this.#parts.listener.troubled(trouble);
   }
 
   #show(records: readonly StoredRecord[], asked: ReadonlyMap<number, Cursor>): number {

@@ -17,9 +17,11 @@ const QUERY_DEADLINE_MS = 10_000;
 const WAITING_MAX = 1_000;
 /**
  * The server gives up first, so that statements of callers who have left do not pile up behind a lock. Under a
- * stricter isolation writers of one shard would fail where they now wait.
+ * stricter isolation writers of one shard would fail where they now wait. A cancelled wait for the standby shows
+ * in a warning alone, which must not be held back.
  */
 const SESSION = `set statement_timeout = ${QUERY_DEADLINE_MS - 1_000};
+  set client_min_messages = warning;
   set session characteristics as transaction isolation level read committed`;
 /** Classes of SQLSTATE: who may connect, a database that is missing, a right that is missing. */
 const LASTING = /^(28...|3D000|42501)$/;

@@ -14,21 +14,35 @@
  * server's log than all that it saw, and is answered only when the standby has it. A deposed primary never answers.
  */
 import pg from 'pg';
+import type { Logs } from './engine-errors.ts';
 
 export const LOGS_FORMAT = 1;
 const READ_RECORDS_MAX = 1024;
 const TRIM_RECORDS_MAX = 1000;
 
-export type Statements = ReturnType<typeof statementsOf>;
+export type Statements = Readonly<
+  Record<
+    | 'makeSchema'
+    | 'present'
+    | 'logs'
+    | 'settings'
+    | 'append'
+    | 'read'
+    | 'bounds'
+    | 'markTrimmed'
+    | 'removeTrimmed',
+    string
+  >
+> & { readonly makeTables: (logs: Logs) => string };
 
-export function statementsOf(schemaName: string) {
+export function statementsOf(schemaName: string): Statements {
   const schema = pg.escapeIdentifier(schemaName);
   const prove = (condition: string): string => `
     insert into ${schema}.proofs as proofs (reader, count) select $1::int, 1 where ${condition}
     on conflict (reader) do update set count = proofs.count + 1`;
   return {
     makeSchema: `create schema ${schema}`,
-    makeTables: (logs: { cluster: string; shards: number }) => `
+    makeTables: (logs) => `
       create table ${schema}.logs (format int primary key, cluster text not null, shards int not null);
       create table ${schema}.heads (shard int primary key, last bigint not null, trimmed bigint not null);
       create table ${schema}.records (

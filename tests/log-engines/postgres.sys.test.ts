@@ -136,7 +136,7 @@ describe('logs in a PostgreSQL with a synchronous standby', () => {
   });
 
   it('a record that the standby lacks is neither acknowledged nor shown, though the primary shows it', async () => {
-    const url = urlOf([primary, standby]);
+    const url = `${urlOf([primary, standby])}&options=-c%20client_min_messages%3Derror`;
     const [writer, other] = [await opened(url), await opened(url)];
     await writer.append([record(0, 'safe')]);
     await standby.kill();

@@ -54,7 +54,7 @@ export function record(shard: number, text: string): ShardRecord {
   return { shard, bytes: Buffer.from(text) };
 }
 
-export function isRefusal(reason: string, words = /./): (thrown: unknown) => boolean {
+export function isRefusal(reason: string, words: RegExp = /./): (thrown: unknown) => boolean {
   return (thrown) =>
     thrown instanceof ParleyError && thrown.reason === reason && words.test(thrown.message);
 }
@@ -228,6 +228,7 @@ export function logEngineContract(newPlace: () => EnginePlace): void {
 
   it('while the engine is away calls are rejected and feeds say so; then all goes on', async () => {
     const reader = new Reader(await opened(), [0]);
+    const leaving = new Reader(engine, [0]);
     const before = await append(0, 'before');
     await shows(reader, 0, before);
     await place.without(async () => {
@@ -236,10 +237,13 @@ export function logEngineContract(newPlace: () => EnginePlace): void {
         calls.map((call) => assert.rejects(call, isRefusal('BACKEND_UNAVAILABLE'))),
       );
       await place.until(() => reader.troubles.at(-1) !== undefined, 'word of the trouble');
+      await place.until(() => leaving.troubles.length > 0, 'word to the other feed');
+      leaving.feed.leave(0);
     });
     const after = await append(0, 'after');
     await shows(reader, 0, after);
     assert.equal(reader.troubles.at(-1), undefined);
+    await place.until(() => leaving.troubles.at(-1) === undefined, 'the end of all trouble');
     const fresh = new Reader(engine, [0]);
     await shows(fresh, 0, after);
     assert.ok(fresh.of(0).includes(`${before} before`));
