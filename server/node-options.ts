@@ -6,7 +6,7 @@ import { KEPT_LOG_BYTES, LAN_TICKS } from '../broker/runtime/store-options.ts';
 import type { Revocation, VerificationKeys } from '../services/identity/contract.ts';
 import type { KeyEncryptionKey } from '../storage-engine/key-file.ts';
 import { WAL_OPTIONS } from '../storage-engine/wal/wal-writer.ts';
-import type { Cluster } from './cluster.ts';
+import { identityOf, type Cluster } from './cluster.ts';
 import { brokerNodes } from './config.ts';
 import { connectionSlice, edgeSlice, offeredFeatures } from './config-slices.ts';
 import type { Config } from './config-table.ts';
@@ -46,6 +46,7 @@ export function storeOptions({
     node: config.nodeId,
     nodes: brokerNodes(config).toSorted((a, b) => a - b),
     isJoining,
+    clusterName: identityOf(cluster),
     logUrl: config.logUrl.reveal(),
     snapshots: snapshotSlice(config),
     directory: join(config.dataDir, 'store-0'),

@@ -174,6 +174,9 @@ export class Raft implements RaftCore {
   get log(): RaftLog {
     return this.#log;
   }
+  get isDiskStalled(): boolean {
+    return this.#disk.isStalled;
+  }
   get leadership(): Leadership | undefined {
     return this.#leadership;
   }

@@ -162,6 +162,20 @@ describe('stores whose logs an engine keeps', () => {
     await on.say(3);
     await on.cluster.advance(15_000);
     assert.ok(!on.cluster.leaders().includes(leader));
+    const offer = on.cluster.node(on.leader).store.transferShard(on.shard, leader as ReplicaId);
+    await assert.rejects(on.cluster.settled(offer), /cannot lead shard/);
+    await on.agree();
+  });
+
+  it('a leader whose disk stands still leaves its shards to others', async () => {
+    const on = await EngineCluster.started(3, ON_ENGINE);
+    await on.say(3);
+    const { leader } = on;
+    const disk = on.cluster.node(leader).holdSyncs();
+    on.cluster.node(leader).gateway().command(hello(4));
+    await on.cluster.until(() => ![0, leader].includes(on.leader), 2000);
+    await on.say(3);
+    disk.release();
     await on.agree();
   });
 

@@ -61,6 +61,8 @@ export interface StoreThreadOptions {
   readonly isJoining: boolean;
   /** PARLEY_LOG_URL; '' = not set. */
   readonly logUrl: string;
+  /** As nodes know each other by it: another after each recovery. */
+  readonly clusterName: string;
   readonly snapshots: SnapshotSlice;
   /** Calls to the main thread: PeerDialing. */
   readonly main: MessagePort;
@@ -327,6 +329,7 @@ class StoreThread implements StoreCalls {
     const { logUrl, keyFile, settings, snapshots } = this.#options;
     return {
       url: logUrl === '' ? undefined : logUrl,
+      cluster: this.#options.clusterName,
       open: openLogEngine,
       seal: recordSeal(keyFile.secret, settings.clusterId),
       snapshots: snapshotOptions(snapshots, keyFile.secret),

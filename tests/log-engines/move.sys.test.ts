@@ -34,7 +34,7 @@ describe('a move of the logs of three nodes', () => {
   };
 
   it('to PostgreSQL and back: the same devices and tokens go on, each message once (R016)', async () => {
-    await nodes.survives([
+    const { longestMs } = await nodes.survives([
       async (goesOn) => {
         await move(urlOf([postgres]));
         const before = await recordsIn(postgres);
@@ -48,6 +48,7 @@ describe('a move of the logs of three nodes', () => {
         assert.equal(await recordsIn(postgres), before);
       },
     ]);
+    assert.ok(longestMs < 10_000, `a send waited for ${longestMs} ms`);
   });
 
   it('loses nothing when a node is killed as the first shards arrive, or is away for the way back', async () => {
@@ -124,7 +125,9 @@ describe('a single server whose logs move', () => {
   });
 
   it('are found there again after SIGKILL without any setting, and what can lose them is named', async () => {
-    const { code, said: told } = await parley.run(['log', 'move', '--to', urlOf([postgres])]);
+    const { code, said: told } = await parley.run(['log', 'move', '--to', 'setting'], {
+      PARLEY_LOG_URL: urlOf([postgres]),
+    });
     assert.equal(code, 0, told);
     assert.match(told, /all 16 shards are on postgres:\/\/127.*\nWhat it .* synced.*\nWarning: /);
     await goesOn();

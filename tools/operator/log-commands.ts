@@ -5,10 +5,12 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts';
 import type { AdminCalls } from '../../server/admin/admin-calls.ts';
-import { ask, tell, withJson, type JsonOption } from './asking.ts';
+import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
 import { out, say, table } from './output.ts';
 
 const OWN = 'own';
+/** Keeps the password out of the list of processes. */
+const SETTING = 'setting';
 /** Snapshots are waited for as long as one more is done within this time. */
 const SNAPSHOT_MS = 600_000;
 const LOOK_MS = 500;
@@ -40,9 +42,12 @@ function status(): Command {
 function move(): Command {
   const command = new Command('move')
     .description('take the logs of the running cluster to an engine, or back; sends pause a moment')
-    .requiredOption('--to <url>', `an address as in PARLEY_LOG_URL, or ${OWN}`);
+    .requiredOption('--to <url>', `an address; ${SETTING} for that of PARLEY_LOG_URL; or ${OWN}`);
   return withJson(command).action(async (options: JsonOption & { readonly to: string }) => {
-    const to = options.to.trim();
+    const given = options.to.trim();
+    const to = given === SETTING ? settingsOf(command).logUrl.reveal() : given;
+    if (to === '' && given === SETTING)
+      throw new ParleyError('BAD_FIELD', 'PARLEY_LOG_URL is not set for this command');
     if (to === '') throw new ParleyError('BAD_FIELD', `--to is empty: give an address, or ${OWN}`);
     const url = to.toLowerCase() === OWN ? '' : to;
     const logs = await ask(command, async (admin) =>

@@ -16,6 +16,8 @@ import type { EngineAccess, EngineShardLog } from './engine-shard-log.ts';
 export interface EngineOptions {
   /** New shards begin on this engine, and it stands for whatever address a log names. */
   readonly url: string | undefined;
+  /** Whose logs these are, where the id does not say it: a restored copy has the id of its original. */
+  readonly cluster?: string;
   readonly open: (url: string) => LogEngine | Promise<LogEngine>;
   readonly seal: RecordSeal;
   /** Absent = the engine is never trimmed. */
@@ -163,7 +165,7 @@ export class EngineLines implements EngineAccess {
     return new EngineLine({
       ...options,
       connect: () => (engines === undefined || url === '' ? refuse() : engines.open(url)),
-      logs: { cluster: hex(settings.clusterId), shards: limits.shards },
+      logs: { cluster: engines?.cluster ?? hex(settings.clusterId), shards: limits.shards },
       seal: engines?.seal ?? { seal: refuse, open: refuse },
       counts: this.counts,
       fatal,

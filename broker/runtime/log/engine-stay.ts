@@ -298,6 +298,8 @@ export class EngineStay {
     if (unapplied > UNAPPLIED_TO_CLAIM_MAX) return false;
     const voters = votersOf(log.configuration);
     const isSole = voters.length === 1;
+    // It could apply nothing, and would keep the shard from those who can.
+    if (raft.isDiskStalled && !isSole) return false;
     if (this.#isHeir || (isSole && this.#deposed === 0)) return true;
     // In the order in which places are dealt, so that a new cluster begins with its shards spread.
     const { length } = voters;

@@ -189,6 +189,8 @@ export class Peers {
       this.#members.look(this.#units);
       this.#compareClocks();
       this.#comparison?.look();
+      // A shard that was offered to this store would wait in vain for its claim.
+      if (this.#units.some(({ log }) => log.engineState === 'away')) this.#declineShards();
       if (this.#wishes.leadsNothing) this.#leadNothing();
       else this.#balance.look(this.#units, this.#places, this.#wishes);
       this.#arm();
@@ -221,9 +223,13 @@ export class Peers {
   }
 
   #leadNothing(): void {
+    this.#declineShards();
+    handOver(this.#units, this.#wishes);
+  }
+
+  #declineShards(): void {
     const { replica, nodes } = this.#options;
     for (const peer of nodes) if (peer !== replica) this.#links.wish(peer, LEADERS_FLAG.drained);
-    handOver(this.#units, this.#wishes);
   }
 
   /** Hands a shard that is led here to another replica, where it stays. */
