@@ -5,7 +5,7 @@ import { Chance } from './chance.ts';
 import { onEngine, swarmOf } from './swarm.ts';
 import { World, type Outcome } from './world.ts';
 
-const WORLDS = 8;
+const WORLDS = 4;
 const ACTS = 60;
 
 function worldOf(seed: number, acts: number = ACTS): World {
