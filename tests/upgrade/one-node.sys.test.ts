@@ -54,6 +54,8 @@ describe('an upgrade of one node under load', () => {
     assert.equal(await reaction(server.url, people), 'FEATURE_DISABLED');
     const backups = new BackupKit(server);
     await backups.make();
+    const move = await backups.run(['log', 'move', '--to', 'postgres://127.0.0.1:1/logs']);
+    assert.match(move.said, /the upgrade is held/);
     // A version that has to go may not end in good order: the one before then reads its log too.
     await server.killAll();
 
