@@ -13,10 +13,18 @@ import type { Logger, MetricSample } from '../core/observe.ts';
 import { identityOf, type Cluster } from './cluster.ts';
 import { brokerNodes, clusterAddresses, hasRole } from './config.ts';
 import type { Config } from './config-table.ts';
-import { findCluster, forgetCluster, introductionFrom, isMarked, unmark } from './joining.ts';
+import {
+  findCluster,
+  forgetCluster,
+  introductionFrom,
+  isMarked,
+  mustFoundAlike,
+  unmark,
+} from './joining.ts';
 import { beginRun } from './links/known-runs.ts';
 import type { NodeLane } from './links/node-links.ts';
-import { REAL_RANDOM } from './real-time.ts';
+import { REAL_RANDOM, REAL_TIMERS } from './real-time.ts';
+import { RecoveryWatch } from './recovery-watch.ts';
 import { callsTo, serveCalls, transferred } from './rpc.ts';
 import { keptClusterOf } from './snapshots/recall-cluster.ts';
 import type { NodeArrivals, NodesCalls, NodesThreadOptions } from './threads/nodes-thread.ts';
@@ -28,16 +36,22 @@ export interface ClusterLinksParts {
   readonly secret: Uint8Array;
   readonly spawn: (name: string, options: object, transfer: Transferable[]) => Worker;
   readonly isStopping: () => boolean;
+  /** Ends the process. */
+  readonly fatal: (code: number) => void;
   /** Another node's Link to the store of this one. */
   readonly arrived: NodeArrivals['arrived'];
   readonly asked: NodeArrivals['asked'];
   readonly redeem: NodeArrivals['redeem'];
 }
 
+/** EX_DATAERR of sysexits.h. */
+const EXIT_OLD_DATA = 65;
+
 export class ClusterLinks {
   readonly #parts: ClusterLinksParts;
   readonly #calls: NodesCalls;
   readonly #worker: Worker;
+  readonly #recoveries: RecoveryWatch;
 
   constructor(parts: ClusterLinksParts) {
     const { config, log, secret, spawn, arrived, asked, redeem } = parts;
@@ -63,6 +77,14 @@ export class ClusterLinks {
     serveCalls(main.port1, log, { arrived, asked, redeem } satisfies NodeArrivals);
     this.#worker = spawn('nodes-thread', options, [options.control, options.main]);
     this.#calls = callsTo<NodesCalls>(control.port1);
+    this.#recoveries = new RecoveryWatch({
+      others: brokerNodes(config).filter((node) => node !== config.nodeId),
+      own: () => introductionFrom(config.dataDir),
+      introductionOf: (node) => this.#calls.introductionOf(node),
+      timers: REAL_TIMERS,
+      log,
+      end: () => parts.fatal(EXIT_OLD_DATA),
+    });
   }
 
   /** Ends when this node knows its cluster, or may found it. */
@@ -84,8 +106,16 @@ export class ClusterLinks {
   }
 
   async belong(cluster: Cluster): Promise<void> {
-    await this.#calls.introduce(introductionFrom(this.#parts.config.dataDir));
+    const { config } = this.#parts;
+    if (hasRole(config, 'broker'))
+      mustFoundAlike(config.dataDir, cluster, !config.logUrl.isEmpty());
+    await this.#calls.introduce(introductionFrom(config.dataDir));
     await this.#calls.belong(identityOf(cluster));
+  }
+
+  /** Resolves when the store may open a log engine. */
+  admitToEngine(): Promise<void> {
+    return this.#recoveries.admit();
   }
 
   /**
@@ -125,6 +155,7 @@ export class ClusterLinks {
   }
 
   async stop(): Promise<void> {
+    this.#recoveries.stop();
     await this.#calls.stop();
     await this.#worker.terminate();
   }

@@ -3,8 +3,8 @@
  * at the first start, and kept beside the data, the key sealed under the key-encryption key. The logs' own
  * first entries hold the same.
  *
- *   JSON {version: 2, level, clusterId, epoch, shards, hashKey, recovered?}: ids are hex, `hashKey` is wrapped and in
- *   base64, `recovered` true once `parley recover` has begun a new epoch
+ *   JSON {version: 2, level, clusterId, epoch, shards, hashKey, recovered?, engine?}: ids are hex, `hashKey` is wrapped
+ *   and in base64, `recovered` true once `parley recover` has begun a new epoch, `engine` true if the epoch began on one
  *
  * Version 1 is that of the first feature level: it has no `level`, and calls the key `sealed`. Servers that know only
  * that version look at neither number. They miss `sealed` in version 2, and so leave alone what they would misread.
@@ -34,6 +34,8 @@ export interface Cluster {
   readonly shards: number;
   /** The epoch is not the cluster's first: nodes with data of an older one belong to it no more. */
   readonly isRecovered: boolean;
+  /** Its founder had PARLEY_LOG_URL. Where the logs are now, only they say. */
+  readonly beginsOnEngine: boolean;
   /** The highest feature level that this node takes part in. A server that does not know it refuses the data. */
   readonly level: number;
 }
@@ -43,6 +45,8 @@ interface ClusterParts {
   readonly isNew: boolean;
   /** How many shards a new data directory gets. */
   readonly shards: number;
+  /** Of a cluster that is made now. */
+  readonly beginsOnEngine?: boolean;
   readonly wrap: SecretWrap;
   readonly clock: Clock;
   readonly random: Random;
@@ -69,6 +73,7 @@ export function openCluster(parts: ClusterParts): Cluster {
     hashKey: parts.random.bytes(HASH_KEY_BYTES),
     shards: parts.shards,
     isRecovered: false,
+    beginsOnEngine: parts.beginsOnEngine === true,
     level: FEATURE_LEVEL_MAX,
   };
   // Several containers may start on a new directory at once: all take the cluster file that was written
@@ -103,7 +108,8 @@ export async function renewCluster<T>(
   const { dataDir, cluster, wrap } = parts;
   const mark = join(dataDir, RECOVERING_FILE);
   const done = await work(() => writeWhole(mark, ''));
-  writeWhole(join(dataDir, CLUSTER_FILE), textOf({ ...cluster, isRecovered: true }, wrap));
+  const renewed = { ...cluster, isRecovered: true, beginsOnEngine: false };
+  writeWhole(join(dataDir, CLUSTER_FILE), textOf(renewed, wrap));
   rmSync(mark);
   return done;
 }
@@ -141,6 +147,7 @@ function read(path: string, wrap: SecretWrap): Cluster {
     hashKey: unwrapped(path, sealed, wrap),
     shards,
     isRecovered: fields['recovered'] === true,
+    beginsOnEngine: fields['engine'] === true,
     level,
   };
 }
@@ -164,11 +171,12 @@ function create(path: string, cluster: Cluster, wrap: SecretWrap): boolean {
 
 function textOf(cluster: Cluster, wrap: SecretWrap): string {
   const sealed = Buffer.from(wrap.wrap(cluster.hashKey)).toString('base64');
-  const { epoch, shards, isRecovered, level } = cluster;
+  const { epoch, shards, isRecovered, beginsOnEngine, level } = cluster;
   const clusterId = hex(cluster.clusterId);
   const known =
     level === FEATURE_LEVEL.first
       ? { version: 1, clusterId, epoch, shards, sealed }
       : { version: VERSION, level, clusterId, epoch, shards, hashKey: sealed };
-  return `${JSON.stringify(isRecovered ? { ...known, recovered: true } : known)}\n`;
+  const marks = { recovered: isRecovered || undefined, engine: beginsOnEngine || undefined };
+  return `${JSON.stringify({ ...known, ...marks })}\n`;
 }

@@ -4,14 +4,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { SILENT } from '../core/observe.ts';
+import { openCluster, renewCluster, type Cluster } from './cluster.ts';
 import {
   findCluster,
   forgetCluster,
   introductionFrom,
   isMarked,
   keepNodeNumber,
+  mustFoundAlike,
+  unmark,
 } from './joining.ts';
+import type { SecretWrap } from './key-wrap.ts';
 import type { Introduction } from './links/node-links.ts';
+import { REAL_CLOCK, REAL_RANDOM } from './real-time.ts';
 
 const NEW: Introduction = { clusterFile: '', isFounding: false };
 
@@ -99,6 +104,46 @@ describe('a node without data', () => {
     const [finished, held] = ['{"level":7,"epoch":5}', '{"epoch":5}'];
     await find(4, [[finished, held].map((clusterFile) => ({ clusterFile, isFounding: false }))]);
     assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), held);
+  });
+
+  describe('and PARLEY_LOG_URL', () => {
+    const wrap: SecretWrap = { wrap: (bytes) => bytes, unwrap: (bytes) => bytes };
+    const made = { isNew: true, shards: 2, wrap, clock: REAL_CLOCK, random: REAL_RANDOM };
+
+    /** Node 2 takes the file of a founder that has the setting, or has not. */
+    async function follow(beginsOnEngine: boolean, isFounding: boolean): Promise<Cluster> {
+      const founder = mkdtempSync(join(dataDir, 'founder-'));
+      openCluster({ ...made, dataDir: founder, beginsOnEngine });
+      await find(2, [[{ ...introductionFrom(founder), isFounding }, NEW]]);
+      return openCluster({ ...made, dataDir, beginsOnEngine: !beginsOnEngine });
+    }
+
+    it('is refused without it where the founder has it, until the cluster has served', async () => {
+      const cluster = await follow(true, true);
+      assert.throws(() => mustFoundAlike(dataDir, cluster, false), /founded with PARLEY_LOG_URL/);
+      mustFoundAlike(dataDir, cluster, true);
+      unmark(dataDir, 'founding');
+      mustFoundAlike(dataDir, cluster, false);
+    });
+
+    it('is refused with it where the founder has none, whose file says nothing of engines', async () => {
+      const cluster = await follow(false, true);
+      assert.throws(() => mustFoundAlike(dataDir, cluster, true), /founded without PARLEY_LOG_URL/);
+      mustFoundAlike(dataDir, cluster, false);
+      assert.doesNotMatch(introductionFrom(dataDir).clusterFile, /"engine"/);
+    });
+
+    it('joins a cluster that works with it or without: the logs may have moved', async () => {
+      const cluster = await follow(true, false);
+      for (const hasLogUrl of [true, false])
+        assert.doesNotThrow(() => mustFoundAlike(dataDir, cluster, hasLogUrl));
+    });
+
+    it('needs none after a recovery, also if the cluster never served', async () => {
+      const cluster = await follow(true, true);
+      await renewCluster({ dataDir, cluster, wrap }, async (begins) => begins());
+      assert.doesNotThrow(() => mustFoundAlike(dataDir, openCluster({ ...made, dataDir }), false));
+    });
   });
 
   it('keeps the number that its data were made under', () => {

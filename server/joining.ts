@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
 import { createFirst } from '../storage-engine/first-file.ts';
-import { CLUSTER_FILE } from './cluster.ts';
+import { CLUSTER_FILE, type Cluster } from './cluster.ts';
 import type { Introduction } from './links/node-links.ts';
 
 export interface JoiningParts {
@@ -75,6 +75,24 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
   }
 }
 
+/**
+ * Refuses a founding node whose setting is not as the founder's. Its new shards would begin by votes and the others' on
+ * the engine, or the reverse, and both would commit a first entry. A node that joins later begins no shard.
+ */
+export function mustFoundAlike(
+  dataDir: string,
+  { beginsOnEngine }: Pick<Cluster, 'beginsOnEngine'>,
+  hasLogUrl: boolean,
+): void {
+  if (!isMarked(dataDir, 'founding') || beginsOnEngine === hasLogUrl) return;
+  throw new ParleyError(
+    'BAD_FIELD',
+    beginsOnEngine
+      ? 'this new cluster was founded with PARLEY_LOG_URL, which this node lacks: give it the same address. To begin without an engine, empty the data directories of all nodes and remove the folder snapshots of media storage'
+      : 'this new cluster was founded without PARLEY_LOG_URL, which this node has: start it without that setting. Once the cluster runs, "parley log move" takes its logs to the engine',
+  );
+}
+
 /** The cluster is older than this data directory. */
 export function joinCluster(dataDir: string, clusterFile: string): void {
   mark(dataDir, 'joining');
@@ -92,6 +110,15 @@ export function forgetCluster(dataDir: string): void {
       `${dataDir} holds conversations, but PARLEY_ROLES says that this node has none: move it away once the other nodes hold everything (parley node list), or set PARLEY_ROLES back`,
     );
   rmSync(join(dataDir, CLUSTER_FILE), { force: true });
+}
+
+/** The other node is of the same cluster, and of a recovery that this one has had no part in. */
+export function isLaterEpoch(other: Introduction, own: Introduction): boolean {
+  return idIn(other) === idIn(own) && epochIn(other) > epochIn(own);
+}
+
+function idIn({ clusterFile }: Introduction): string | undefined {
+  return /"clusterId":"(\w+)"/.exec(clusterFile)?.[1];
 }
 
 function epochIn({ clusterFile }: Introduction): number {

@@ -178,7 +178,8 @@ export class ParleyNode {
     const links = this.#startLinks(keyFile);
     await (links?.find() ?? recallCluster(config, keyFile.secret));
     const place = { dataDir: data.path, isNew: data.isNew, shards: config.shards };
-    const stored = openCluster({ ...place, wrap, clock: REAL_CLOCK, random: REAL_RANDOM });
+    const made = { beginsOnEngine: !config.logUrl.isEmpty(), clock: REAL_CLOCK };
+    const stored = openCluster({ ...place, ...made, wrap, random: REAL_RANDOM });
     const cluster = withLevel(stored, config.upgrade, log);
     this.#cluster = stored;
     checkUsedParts(data.path);
@@ -360,11 +361,12 @@ export class ParleyNode {
 
   /** Undefined = this node is alone. */
   #startLinks(keyFile: KeyEncryptionKey): ClusterLinks | undefined {
-    const { config, log } = this.#parts;
+    const { config, log, fatal } = this.#parts;
     if (config.clusterNodes.length === 0) return undefined;
     this.#links = new ClusterLinks({
       config,
       log,
+      fatal,
       secret: keyFile.secret,
       spawn: (name, options, transfer) => this.#spawn(name, options, transfer),
       isStopping: () => this.#isStopping,
@@ -391,6 +393,7 @@ export class ParleyNode {
     this.#store = startStore({
       options: storeOptions({ config, cluster, keyFile, isJoining }),
       dialPeer: async (node, lane, port) => this.#links?.dial(node, lane, port),
+      admitToEngine: async () => this.#links?.admitToEngine(),
       spawn: (name, options, transfer) => this.#spawn(name, options, transfer),
       log,
     });

@@ -26,7 +26,15 @@ function service(
   level: number = FEATURE_LEVEL_MAX,
 ): ClusterService {
   const id = new Uint8Array(16);
-  const cluster = { clusterId: id, hashKey: id, epoch: 1, shards: 1, isRecovered: false, level };
+  const cluster = {
+    clusterId: id,
+    hashKey: id,
+    epoch: 1,
+    shards: 1,
+    isRecovered: false,
+    beginsOnEngine: false,
+    level,
+  };
   const clusterNodes = isAlone ? [] : ['1=127.0.0.1:1', '2=127.0.0.1:2'];
   const store: ReturnType<ClusterServiceParts['store']> = {
     report: () => Promise.resolve({ shards: [], lacking: 0, silentMs: 0 }),

@@ -8,16 +8,19 @@ import type { PeerDialing, StoreCalls, StoreThreadOptions } from './store-thread
 
 interface StoreStart {
   readonly dialPeer: (...asked: Parameters<PeerDialing['dialPeer']>) => Promise<void>;
+  /** Absent = there are no other nodes to ask. */
+  readonly admitToEngine?: () => Promise<void>;
   readonly options: Omit<StoreThreadOptions, 'control' | 'main'>;
   readonly log: Logger;
   readonly spawn: (name: string, workerData: object, transferList: Transferable[]) => Worker;
 }
 
-export function startStore({ options, dialPeer, log, spawn }: StoreStart): Thread<StoreCalls> {
+export function startStore(start: StoreStart): Thread<StoreCalls> {
+  const { options, dialPeer, admitToEngine = () => Promise.resolve(), log, spawn } = start;
   mkdirSync(options.directory, { recursive: true, mode: 0o700 });
   const control = new MessageChannel();
   const main = new MessageChannel();
-  serveCalls(main.port1, log, { dialPeer } satisfies PeerDialing);
+  serveCalls(main.port1, log, { dialPeer, admitToEngine } satisfies PeerDialing);
   const workerData = { ...options, control: control.port2, main: main.port2 };
   const worker = spawn('store-thread', workerData satisfies StoreThreadOptions, [
     control.port2,

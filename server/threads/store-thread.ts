@@ -73,6 +73,8 @@ export interface StoreThreadOptions {
 export interface PeerDialing {
   /** Joins the port to a Link to the store of that node. */
   dialPeer(node: number, lane: PeerLane, port: MessagePort): Promise<void>;
+  /** Resolves once the other nodes were asked, and none knows of a recovery without this one. */
+  admitToEngine(): Promise<void>;
 }
 
 /** What the main thread may ask of a store. */
@@ -332,7 +334,7 @@ class StoreThread implements StoreCalls {
     return {
       url: logUrl === '' ? undefined : logUrl,
       cluster: this.#options.clusterName,
-      open: openLogEngine,
+      open: (url) => this.#main.admitToEngine().then(() => openLogEngine(url)),
       seal: recordSeal(keyFile.secret, settings.clusterId),
       snapshots: snapshotOptions(snapshots, keyFile.secret),
     };

@@ -1,0 +1,74 @@
+/**
+ * Ends a node whose logs are on an engine once another node shows that the cluster was recovered without it. Refused
+ * Links stop only a node that needs votes: this one would claim its shards alone, and acknowledge what the recovered
+ * cluster never gets.
+ *
+ * The node asks those of its own list, and heeds nobody who calls: a restored copy that dials its original has a later
+ * epoch too.
+ */
+import type { Timer, Timers } from '../core/clock.ts';
+import { ParleyError } from '../core/errors.ts';
+import type { Logger } from '../core/observe.ts';
+import { isLaterEpoch } from './joining.ts';
+import type { Introduction } from './links/node-links.ts';
+
+interface RecoveryWatchParts {
+  /** The other nodes that hold conversations. */
+  readonly others: readonly number[];
+  readonly own: () => Introduction;
+  readonly introductionOf: (node: number) => Promise<Introduction | undefined>;
+  readonly timers: Timers;
+  readonly log: Logger;
+  readonly end: () => void;
+}
+
+const ASK_AGAIN_MS = 2000;
+
+export class RecoveryWatch {
+  readonly #parts: RecoveryWatchParts;
+  #timer: Timer | undefined;
+  #isOver = false;
+
+  constructor(parts: RecoveryWatchParts) {
+    this.#parts = parts;
+  }
+
+  /** Before each opening of an engine, which a refusal forbids. From the first on the others are asked again and again. */
+  async admit(): Promise<void> {
+    await this.#look();
+    if (this.#isOver) throw new ParleyError('DRAINING', 'the node ends, and opens no log engine');
+    if (this.#timer === undefined) this.#askLater();
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    this.#timer?.cancel();
+  }
+
+  #askLater(): void {
+    if (this.#isOver) return;
+    const { timers, log } = this.#parts;
+    const failed = (error: unknown): void =>
+      log.warn('the other nodes could not be asked for their epoch', { cause: String(error) });
+    this.#timer = timers.after(ASK_AGAIN_MS, () => {
+      void this.#look()
+        .catch(failed)
+        .then(() => this.#askLater());
+    });
+  }
+
+  async #look(): Promise<void> {
+    const { others, own, introductionOf, log, end } = this.#parts;
+    const ask = async (node: number): Promise<void> => {
+      const answer = await introductionOf(node);
+      if (this.#isOver || answer === undefined || !isLaterEpoch(answer, own())) return;
+      this.stop();
+      log.error(
+        'the data of this node are from before the cluster was recovered, and on the log engine it would acknowledge messages that the cluster never gets: move its data directory away, and start it without PARLEY_LOG_URL',
+        { toldBy: node },
+      );
+      end();
+    };
+    await Promise.all(others.map(ask));
+  }
+}
