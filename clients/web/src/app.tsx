@@ -78,8 +78,8 @@ function useComingBack(
 }
 
 function refusalText(error: unknown): string {
-  const isWithoutCode = reasonOf(error) === 'SIGNUP_CLOSED' && fieldOf(error) === 'inviteCode';
-  return isWithoutCode ? words.linkNeeded : sentenceOf(reasonOf(error));
+  const needsInvitation = reasonOf(error) === 'SIGNUP_CLOSED' && fieldOf(error) === 'inviteCode';
+  return needsInvitation ? words.linkNeeded : sentenceOf(reasonOf(error));
 }
 
 function standingAtStart(): Standing {

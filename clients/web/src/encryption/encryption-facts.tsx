@@ -5,7 +5,7 @@ import type { ReactNode } from 'react';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
 import { words } from '../words/words.ts';
-import { isSurelyClear } from './in-the-clear.ts';
+import { isSurelyClear, wouldBeginClear } from './in-the-clear.ts';
 import { SafetyNumber } from './safety-number.tsx';
 import { useEncryption } from './use-encryption.ts';
 
@@ -18,6 +18,7 @@ export function EncryptionFacts({ conversation }: { conversation: Conversation }
   const isOpen = !info.encrypted && !isSurelyClear(info, phase);
   // A client without encryption knows no reason but this one.
   const reason = info.plainBecause ?? (phase === 'off' ? 'server' : undefined);
+  const outcome = wouldBeginClear(info) ? words.firstDecides : words.serverReads;
   const other = info.peer === me ? undefined : info.peer;
   return (
     <section className="section" aria-labelledby="encryption-title">
@@ -39,7 +40,9 @@ export function EncryptionFacts({ conversation }: { conversation: Conversation }
         </>
       ) : (
         <p className="note">
-          {isOpen ? words.encryptedFromStart : `${whyPlain(reason, name)} ${words.serverReads}`}
+          {isOpen
+            ? words.encryptedFromStart
+            : `${whyPlain(reason, name, info.onServer)} ${outcome}`}
         </p>
       )}
     </section>
@@ -52,8 +55,10 @@ function whoReads({ kind }: Info, other: string | undefined): string {
 }
 
 /** A group was made so, and nothing else is to be said of it. */
-function whyPlain(reason: Info['plainBecause'], name: string): string {
+function whyPlain(reason: Info['plainBecause'], name: string, hasBegun: boolean): string {
   if (reason === undefined) return '';
+  // Advice about devices would read as if the conversation could still change.
+  if (hasBegun && reason !== 'server') return words.plainByAge;
   switch (reason) {
     case 'server':
       return words.plainByServer;

@@ -11,3 +11,8 @@ export function isSurelyClear(
   if (encrypted) return false;
   return onServer || kind !== 'direct' || plainBecause !== undefined || phase === 'off';
 }
+
+/** A device without keys is in the way, and nobody has written yet: waiting for it still helps. */
+export function wouldBeginClear({ onServer, plainBecause }: Known): boolean {
+  return !onServer && (plainBecause === 'here' || plainBecause === 'there');
+}

@@ -5,6 +5,7 @@ import { type ReactNode, useEffect, useState } from 'react';
 import { FlagAvatar } from '../art/flag.tsx';
 import { Icon } from '../art/icons.tsx';
 import { useName } from '../chat/use-title.ts';
+import { wouldBeginClear } from '../encryption/in-the-clear.ts';
 import { sentenceOf } from '../text/reason-text.ts';
 import { words } from '../words/words.ts';
 import { hasOlder } from './use-reading.ts';
@@ -66,7 +67,9 @@ function Beginning({ info, title }: Pick<EdgeProps, 'info' | 'title'>): ReactNod
       <h2>
         <bdi>{title}</bdi>
       </h2>
-      <p>{words.writeFirst}</p>
+      <p>
+        {wouldBeginClear(info) ? `${words.firstDecides} ${words.seeWhyPlain}` : words.writeFirst}
+      </p>
     </div>
   );
 }

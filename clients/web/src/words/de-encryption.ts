@@ -18,7 +18,8 @@ export const deEncryption: typeof enEncryption = {
     'Eines deiner Geräte kann verschlüsselte Nachrichten noch nicht lesen: Öffne Parley dort, oder melde es in den Einstellungen ab.',
   plainByOther: (name) =>
     `${name} hat ein Gerät, das verschlüsselte Nachrichten noch nicht lesen kann.`,
-  plainByAge: 'Dieses Gespräch begann, bevor ihr es beide hattet, und bleibt, wie es ist.',
+  plainByAge:
+    'Die erste Nachricht entscheidet, und damals konnten nicht alle eure Geräte verschlüsseln. Dieses Gespräch bleibt, wie es ist.',
 
   encryptGroupNote:
     'Nur die Geräte der Mitglieder können lesen, was geschrieben wird und wie die Gruppe heißt. Gäste und Bots ohne Schlüssel können nicht mitmachen. Das lässt sich später nicht ändern.',

@@ -70,7 +70,7 @@ export const de: Words = {
   providerAway:
     'Die Anmeldeseite deiner Firma ist nicht erreichbar. Versuche es gleich noch einmal.',
   linkNeeded:
-    'Wer neu ist, braucht hier eine Einladung. Öffne den Link, den du bekommen hast, und melde dich dann an.',
+    'Wer neu ist, braucht hier eine Einladung. Öffne ihren Link, und melde dich dann an. Hast du das getan, gilt sie nicht mehr: Bitte um eine neue.',
   forgotten: 'Passwort vergessen?',
   usePasskey: 'Passkey benutzen',
   unknownPasskey: 'Dieser Passkey gehört zu keinem Konto hier.',
@@ -184,6 +184,9 @@ export const de: Words = {
   isTyping: (name) => `${name} schreibt…`,
   messagesWith: (title) => `Nachrichten mit ${title}`,
   writeFirst: 'Noch keine Nachrichten. Schreib die erste.',
+  firstDecides:
+    'Die erste Nachricht entscheidet: Wenn du jetzt schreibst, bleibt dieser Chat für immer unverschlüsselt.',
+  seeWhyPlain: 'In den Details steht, woran es liegt.',
   newMessages: (count) =>
     count > 0 ? many(count, 'neue Nachricht', 'neue Nachrichten') : 'Neue Nachrichten',
   waitingForNetwork: (count) =>

@@ -170,6 +170,9 @@ export const enChat = {
   isTyping: (name: string) => `${name} is typing…`,
   messagesWith: (title: string) => `Messages with ${title}`,
   writeFirst: 'No messages yet. Write the first one.',
+  firstDecides:
+    'The first message decides: if you write now, this chat stays unencrypted for good.',
+  seeWhyPlain: 'Its details say what is in the way.',
   newMessages: (count: number) =>
     count > 0 ? many(count, 'new message', 'new messages') : 'New messages',
   waitingForNetwork: (count: number) =>

@@ -17,7 +17,8 @@ export const enEncryption = {
   plainByYou:
     'One of your devices cannot read encrypted messages yet: open Parley there, or sign it out in the settings.',
   plainByOther: (name: string) => `${name} has a device that cannot read encrypted messages yet.`,
-  plainByAge: 'This conversation began before both of you had it, and stays as it is.',
+  plainByAge:
+    'The first message decides, and not all devices of both of you could encrypt then. This conversation stays as it is.',
 
   // Groups
   encryptGroupNote:

@@ -26,7 +26,7 @@ export const en = {
   signInElsewhere: 'Sign in with your company account',
   providerAway: 'The sign-in page of your company cannot be reached. Try again in a moment.',
   linkNeeded:
-    'New people need an invitation here. Open the link that you were given, then sign in.',
+    'New people need an invitation here. Open its link, then sign in. If you did, it is used up or was ended: ask for a new one.',
   forgotten: 'Forgot your password?',
   usePasskey: 'Use a passkey',
   unknownPasskey: 'This passkey belongs to no account here.',
