@@ -3,6 +3,7 @@ import { type ReactNode, useId } from 'react';
 import { useTimes } from '../chat/use-times.tsx';
 import { fieldText } from '../text/form-text.ts';
 import type { MessageTrace, PushDelivery, TracedHop } from './contract.ts';
+import { lasting, stepsOf } from './hop-times.ts';
 import { useAnswer } from './operator.ts';
 import { Facts, Part, Trouble } from './parts.tsx';
 import { linkTo, usePlace } from './place.ts';
@@ -49,20 +50,21 @@ function Way({ message }: { message: string }): ReactNode {
   if (answer === undefined) return <Trouble text={trouble} again={again} />;
   const { senderId = '', senderName, hops = [], to = [], slow = [], unknown = [] } = answer;
   const { delivered = 0, read = 0, recipients = 0 } = answer;
+  const stampedMs = hops.find(({ what }) => what === 'stamped')?.timeMs;
   return (
     <>
       <Part title={say.wayOf} note={say.recipientsOf(delivered, read, recipients)}>
         <a href={linkTo('people', senderId)}>{senderName || senderId}</a>
-        <Hops hops={hops} />
+        <Hops hops={hops} times={stepsOf(hops)} />
       </Part>
       {to.map(({ userId, userName, state = '', hops: own = [] }) => (
         <Part key={userId} title={`${userName || userId}: ${say.hops[state] ?? state}`}>
-          <Hops hops={own} />
+          <Hops hops={own} times={stepsOf(own, stampedMs)} />
         </Part>
       ))}
       {slow.length > 0 && (
         <Part title={say.wasSlow}>
-          <Hops hops={slow} />
+          <Hops hops={slow} times={slow.map(({ tookMs = 0 }) => lasting(tookMs))} />
         </Part>
       )}
       {unknown.length > 0 && (
@@ -77,10 +79,16 @@ function Way({ message }: { message: string }): ReactNode {
   );
 }
 
-function Hops({ hops }: { hops: readonly TracedHop[] }): ReactNode {
+function Hops({
+  hops,
+  times,
+}: {
+  hops: readonly TracedHop[];
+  times: readonly string[];
+}): ReactNode {
   return (
     <ol className="admin-rows">
-      {hops.map(({ what = '', timeMs, tookMs = 0, node = 0, text }, i) => (
+      {hops.map(({ what = '', timeMs, node = 0, text }, i) => (
         <li key={i} className="admin-row">
           <span className="stack grow">
             <span>
@@ -90,7 +98,7 @@ function Hops({ hops }: { hops: readonly TracedHop[] }): ReactNode {
             </span>
             {text !== undefined && <span className="under">{text}</span>}
           </span>
-          <span className="role">{tookMs > 0 && `${tookMs} ms`}</span>
+          <span className="role">{times[i]}</span>
           <code>{timeMs !== undefined && clockOf(timeMs)}</code>
         </li>
       ))}
