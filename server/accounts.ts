@@ -23,6 +23,7 @@ import { Administration } from '../services/identity/administration.ts';
 import type { ContactChange, Revocation } from '../services/identity/contract.ts';
 import { Identity } from '../services/identity/identity.ts';
 import type { KeyWrap } from '../services/identity/ports.ts';
+import type { ProviderFailure } from '../services/identity/sign-in/provider.ts';
 import { openKeyFile } from '../storage-engine/key-file.ts';
 import { identitySlice } from './config-slices.ts';
 import type { Config } from './config-table.ts';
@@ -53,6 +54,8 @@ export interface Accounts {
   /** As it is read. */
   readonly audit: AuditStore;
   readonly settings: PgSettings;
+  /** Of sign-ins; undefined = the operator named none. */
+  readonly provider: { readonly failure: ProviderFailure | undefined } | undefined;
   /** Stops all parts, PostgreSQL last and within the deadline (by default a few seconds). Idempotent. */
   stop(postgresDeadlineMs?: number): Promise<void>;
 }
@@ -100,9 +103,9 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     );
     passwords = passwordThreads(config, Math.max(1, Math.floor(availableParallelism() / 2)));
     const mailer = await mailerOf(config, log);
+    const provider = await providerOf(config, log, options.clock);
     const identity = await Identity.open({
-      ...{ ...options, stores, passwords, settings, mailer },
-      provider: await providerOf(config, log),
+      ...{ ...options, stores, passwords, settings, mailer, provider },
       background: (name, work) => mails.run(name, work),
     });
     const tidyUp = async (): Promise<void> => {
@@ -121,7 +124,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
       publicUrl: config.publicUrl,
     });
     const { audit, settings: live } = opened;
-    return { identity, administration, audit, settings: live, stop };
+    return { identity, administration, audit, settings: live, provider, stop };
   } catch (thrown) {
     await stop();
     throw postgres === undefined ? withAdvice(toParleyError(thrown)) : thrown;

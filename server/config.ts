@@ -100,7 +100,7 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   // Every name of the table has got its origin above.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const known = Object.freeze(origins) as ConfigOrigins;
-  const warnings = unknownVariables(sources.env);
+  const warnings = [...unknownVariables(sources.env), ...idleVariables(sources.env, given.env)];
   return { config: Object.freeze(config), origins: known, warnings };
 }
 
@@ -363,4 +363,15 @@ function unknownVariables(env: ConfigSources['env']): string[] {
     .filter((name) => name.startsWith('PARLEY_') && !known.has(name))
     .sort()
     .map((name) => `${name} is set but there is no such setting`);
+}
+
+/** The file beside the data directory is no environment: Node and libraries never see what stands there. */
+function idleVariables(withFile: ConfigSources['env'], env: ConfigSources['env']): string[] {
+  return Object.keys(withFile)
+    .filter((name) => !name.startsWith('PARLEY_') && !Object.hasOwn(env, name))
+    .sort()
+    .map(
+      (name) =>
+        `${name} has no effect in the file beside the data directory: set it in the server's environment`,
+    );
 }

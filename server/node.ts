@@ -125,6 +125,7 @@ export class ParleyNode {
       cluster: () => this.#cluster,
       state: () => this.#state(),
       identity: () => this.#accounts?.identity,
+      providerFailure: () => this.#accounts?.opened?.provider?.failure,
       store: () => this.#store?.calls,
       gateway: () => this.#gateway?.calls,
       workers: () => this.#workers,

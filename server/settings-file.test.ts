@@ -29,6 +29,21 @@ describe('settings beside the data directory', () => {
     assert.equal(named.postgresUrl.reveal(), 'postgres://from/file');
   });
 
+  it('a variable of Node there is warned of, unless the environment has it too', () => {
+    const ofNode = { NODE_EXTRA_CA_CERTS: 'ca.pem' };
+    writeFileSync(settingsFileOf(dataDir), settingsText({ ...ofNode, PARLEY_SIGNUP: 'closed' }));
+    const warned = (env: Record<string, string>): string =>
+      loadConfig({
+        flags: [],
+        env,
+        workingDir: root,
+        readText: () => '',
+        settingsBeside,
+      }).warnings.join();
+    assert.match(warned({}), /^NODE_EXTRA_CA_CERTS has no effect [^,]+$/);
+    assert.equal(warned(ofNode), '');
+  });
+
   it('what no such file can hold is refused, not changed', () => {
     assert.throws(() => settingsText({ PARLEY_REGION: `'"` }), /PARLEY_REGION has quotes/);
   });

@@ -45,6 +45,7 @@ function service(
     stepLogMove: () => Promise.resolve(),
   };
   return new ClusterService({
+    providerFailure: () => undefined,
     config: { ...defaultConfig({ dataDir: '/nowhere' }), clusterNodes, ...more },
     cluster: () => cluster,
     state: () =>

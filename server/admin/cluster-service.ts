@@ -19,6 +19,7 @@ import type {
 } from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Trouble } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
+import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
 import { identityOf, type Cluster } from '../cluster.ts';
 import { brokerNodes, clusterAddresses, hasRole, toldRoles } from '../config.ts';
@@ -32,7 +33,13 @@ import { REPLICAS_UNSAID, clusterView, type AskedNode } from './cluster-view.ts'
 import { diskOf } from './disk-use.ts';
 import { LogService, type LogsOfOperator } from './log-service.ts';
 import { nodeMethod } from './node-methods.ts';
-import { certificateTroubles, SLOW_WITHIN_MS, troublesOf, upgradeTroubles } from './troubles.ts';
+import {
+  certificateTroubles,
+  providerTroubles,
+  SLOW_WITHIN_MS,
+  troublesOf,
+  upgradeTroubles,
+} from './troubles.ts';
 
 export interface ClusterServiceParts {
   readonly config: Config;
@@ -45,6 +52,7 @@ export interface ClusterServiceParts {
   }>;
   /** Undefined until the accounts can be used. */
   readonly identity: () => IdentityService | undefined;
+  readonly providerFailure: () => ProviderFailure | undefined;
   readonly store: () => StoreOfOperator | undefined;
   /** Undefined = none runs here. */
   readonly gateway: () => GatewayOfOperator | undefined;
@@ -339,6 +347,7 @@ export class ClusterService implements ClusterHandlers {
       ...troublesOf(workers()?.metrics() ?? [], slow ?? []),
       ...((await inTime(this.#logs.troubles())) ?? []),
       ...(await certificateTroubles(config, now)),
+      ...providerTroubles(this.#parts.providerFailure(), now),
       ...upgradeTroubles(this.#parts.cluster()?.level),
     ];
     return found.map((trouble) => ({ node: config.nodeId, ...trouble }));

@@ -7,7 +7,7 @@ import { gauge } from '../../core/observe.ts';
 import { issueTo } from '../links/certificate-files.ts';
 import { newAuthority } from '../links/node-certificates.ts';
 import { REAL_CLOCK } from '../real-time.ts';
-import { certificateTroubles, troublesOf } from './troubles.ts';
+import { certificateTroubles, providerTroubles, troublesOf } from './troubles.ts';
 
 const words = (samples: Readonly<Record<string, number>>, syncs: readonly number[] = []): string =>
   troublesOf(
@@ -29,6 +29,16 @@ describe('what a node finds wrong with itself', () => {
     assert.match(words({ parley_search_lag_seconds: 601 }), /^does not find new messages/);
     assert.match(words({}, [1900]), /^has a slow disk: .* 1 times, at most 1\.9 s$/);
     assert.match(words({}, [250, 300, 210]), /3 times, at most 0\.3 s$/);
+  });
+
+  it('a provider of sign-ins that failed within the last hour', () => {
+    const failure = { timeMs: 61_000, cause: 'fetch failed' };
+    assert.match(
+      providerTroubles(failure, 62_000)[0]?.what ?? '',
+      /at 00:01:01 UTC: fetch failed$/,
+    );
+    assert.deepEqual(providerTroubles(failure, 3_700_000), []);
+    assert.deepEqual(providerTroubles(undefined, 0), []);
   });
 
   it('a certificate that ends within a week, has ended, or went', async () => {

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { SlowMoment } from '../../core/slow-moments.ts';
+import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
 import type { Config } from '../config-table.ts';
 
 export interface Trouble {
@@ -18,6 +19,8 @@ const SLOW_TIMES_MIN = 3;
 const VERY_SLOW_MS = 1000;
 const CERTIFICATE_MS = 7 * 86_400_000;
 const SEARCH_LAG_S_MAX = 600;
+/** The provider is asked only when somebody signs in, so an older failure says little of now. */
+const PROVIDER_MS = 3_600_000;
 
 /** By the metric that is above its bound. */
 const BOUNDS: readonly (Trouble & { readonly metric: string; readonly above: number })[] = [
@@ -72,6 +75,21 @@ export function upgradeTroubles(level: number | undefined): readonly Trouble[] {
     {
       what: 'holds an upgrade: what the version before does not know is refused',
       advice: 'once you need no way back, restart it with PARLEY_UPGRADE=finish',
+    },
+  ];
+}
+
+export function providerTroubles(
+  failure: ProviderFailure | undefined,
+  nowMs: number,
+): readonly Trouble[] {
+  if (failure === undefined || nowMs - failure.timeMs > PROVIDER_MS) return [];
+  const time = new Date(failure.timeMs).toISOString().slice(11, 19);
+  return [
+    {
+      what: `could not use the provider of sign-ins at ${time} UTC: ${failure.cause}`,
+      advice:
+        'see that it runs, check PARLEY_OIDC_ISSUER and the client’s id and secret, then sign in by it once',
     },
   ];
 }

@@ -3,9 +3,10 @@
  * asked before somebody signs in, so a provider that is away holds up neither a start nor who is signed in.
  */
 import * as client from 'openid-client';
+import type { Clock } from '../../../core/clock.ts';
 import { toParleyError, ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
-import type { Provider, ProviderPerson } from '../sign-in/provider.ts';
+import type { Provider, ProviderFailure, ProviderPerson } from '../sign-in/provider.ts';
 import type { ProviderSecrets } from '../sign-in/steps.ts';
 
 export interface OpenIdSettings {
@@ -18,6 +19,7 @@ export interface OpenIdSettings {
 }
 
 type Claims = Readonly<Record<string, unknown>>;
+type Step = 'page' | 'person';
 
 /** Of one request. A sign-in takes a few, and clients wait for 15 s. */
 const REQUEST_S = 4;
@@ -26,15 +28,23 @@ const SCOPE = 'openid profile email';
 export class OpenIdProvider implements Provider {
   readonly #settings: OpenIdSettings;
   readonly #log: Logger;
+  readonly #clock: Pick<Clock, 'nowMs'>;
   #known: client.Configuration | undefined;
+  #failed: (ProviderFailure & { readonly step: Step }) | undefined;
 
-  constructor(settings: OpenIdSettings, log: Logger) {
+  constructor(settings: OpenIdSettings, log: Logger, clock: Pick<Clock, 'nowMs'>) {
     this.#settings = settings;
     this.#log = log;
+    this.#clock = clock;
+  }
+
+  /** The latest failure, unless what failed has worked since. */
+  get failure(): ProviderFailure | undefined {
+    return this.#failed;
   }
 
   page(returnUrl: string, { state, nonce, verifier }: ProviderSecrets): Promise<string> {
-    return this.#asked(async () => {
+    return this.#asked('page', async () => {
       // Asked each time: whoever is sent to a provider that is away finds no way back.
       const configuration = await this.#described();
       const { groupsClaim } = this.#settings;
@@ -54,7 +64,7 @@ export class OpenIdProvider implements Provider {
   }
 
   person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderPerson> {
-    return this.#asked(async () => {
+    return this.#asked('person', async () => {
       // Another node may have begun this sign-in.
       const configuration = this.#known ?? (await this.#described());
       const tokens = await client.authorizationCodeGrant(configuration, new URL(returnedUrl), {
@@ -73,11 +83,14 @@ export class OpenIdProvider implements Provider {
     });
   }
 
-  async #asked<T>(ask: () => Promise<T>): Promise<T> {
+  async #asked<T>(step: Step, ask: () => Promise<T>): Promise<T> {
     try {
-      return await ask();
+      const answer = await ask();
+      // A page proves nothing of the step after it, which alone uses the client's secret.
+      if (step === 'person' || this.#failed?.step === 'page') this.#failed = undefined;
+      return answer;
     } catch (thrown) {
-      throw this.#refusalOf(thrown);
+      throw this.#refusalOf(step, thrown);
     }
   }
 
@@ -97,7 +110,7 @@ export class OpenIdProvider implements Provider {
   }
 
   /** What went wrong is for the operator, and stands in the log. People learn what they can do. */
-  #refusalOf(thrown: unknown): ParleyError {
+  #refusalOf(step: Step, thrown: unknown): ParleyError {
     if (thrown instanceof ParleyError) return thrown;
     if (thrown instanceof client.AuthorizationResponseError)
       return new ParleyError(
@@ -114,9 +127,9 @@ export class OpenIdProvider implements Provider {
         {},
         { cause: thrown },
       );
-    this.#log.warn('the provider of sign-ins (PARLEY_OIDC_ISSUER) cannot be used', {
-      cause: causesOf(thrown),
-    });
+    const cause = causesOf(thrown);
+    this.#failed = { step, cause, timeMs: this.#clock.nowMs() };
+    this.#log.warn('the provider of sign-ins (PARLEY_OIDC_ISSUER) cannot be used', { cause });
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
       'the provider of sign-ins cannot be used at the moment',

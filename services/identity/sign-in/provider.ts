@@ -13,6 +13,12 @@ export interface ProviderPerson {
   readonly groups: readonly string[];
 }
 
+/** An attempt that failed for a cause which is the operator's to look at. */
+export interface ProviderFailure {
+  readonly timeMs: number;
+  readonly cause: string;
+}
+
 export interface Provider {
   /** The page to open. BACKEND_UNAVAILABLE: the provider is away. */
   page(returnUrl: string, secrets: ProviderSecrets): Promise<string>;
