@@ -24,7 +24,12 @@ const TOPIC = 'message-events';
 
 describe('topics of a server that is killed under load', () => {
   const server = new ServerUnderTest({
-    env: { PARLEY_REQUEST_RATE: '1000000', PARLEY_WEBHOOK_PRIVATE: 'on' },
+    env: {
+      PARLEY_REQUEST_RATE: '1000000',
+      PARLEY_WEBHOOK_PRIVATE: 'on',
+      // The writers renew no tokens, and many kills take longer than one holds.
+      PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
+    },
   });
   const posted: Event[] = [];
   const receiver = createServer((request, response) => {
