@@ -54,7 +54,7 @@ export interface Info {
   readonly plainBecause?: 'server' | 'here' | 'there' | 'older';
   /** False while it exists on this device only. */
   readonly onServer: boolean;
-  /** Why a group made offline could not be made on the server. */
+  /** Why the server did not make this group. KEYS_EXHAUSTED passes once all members have keys. */
   readonly failed?: Reason;
   /** Pinned messages, in the order of pinning. `timeline.moveTo({ sequence })` leads to one. */
   readonly pins: readonly Sequence[];

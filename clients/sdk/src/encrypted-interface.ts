@@ -11,7 +11,7 @@ export interface NewGroup {
 export interface Encrypted {
   /**
    * As `Client.createGroup` does. The server will read neither what is written there nor what the group is called, for good.
-   * Everybody in it needs keys.
+   * Everybody in it needs keys: until then `info.failed` is KEYS_EXHAUSTED, and its messages wait.
    */
   createGroup(group: Pick<NewGroup, 'name' | 'members'>): Conversation;
   /** Who of them cannot be in an encrypted group: guests, and people and bots that have no keys yet. */

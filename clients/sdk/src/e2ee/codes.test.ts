@@ -24,4 +24,10 @@ describe('codes', () => {
       assert.equal(toBase64(recoveryKeyOf(typed, 'usr_ana')), kept);
     assert.throws(() => readCode('12$4'), { reason: 'BAD_FIELD' });
   });
+
+  it('a code that was not given is refused by name', () => {
+    const missing = { reason: 'BAD_FIELD', message: /the code is missing/ };
+    for (const none of [undefined, null, ' '])
+      assert.throws(() => recoveryKeyOf(none as string, 'usr_ana'), missing);
+  });
 });

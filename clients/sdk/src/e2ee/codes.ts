@@ -33,6 +33,8 @@ export function recoveryKeyOf(code: string, userId: UserId): Bytes {
 
 /** The code as it was made, however it was typed. Throws BAD_FIELD if it is none. */
 export function readCode(typed: string): string {
+  // Programs without types pass what an unset variable holds.
+  if (typeof typed !== 'string' || typed.trim() === '') throw badCode('is missing');
   const code = typed
     .toUpperCase()
     .replaceAll(/[\s-]/g, '')

@@ -16,6 +16,8 @@ import type { OwnState } from './own-state.ts';
 import type { ViewContext } from '../views/view-context.ts';
 
 const RETRY_MS = 3_000;
+/** A new account has its keys within seconds. One that has none at the second try is asked for more seldom. */
+const SELDOM_MS = 10_000;
 
 export interface GroupMakerHooks {
   readonly client: Pick<ViewContext, 'me' | 'call' | 'ask' | 'isReady'>;
@@ -44,8 +46,17 @@ export class GroupMaker {
 
   /** Makes a group, which the server has as soon as there is a connection. */
   create(group: NewGroup): ConversationId {
-    const made = newLocalGroup(this.#host, this.#hooks.client.me(), group);
-    const { conversationId } = made;
+    const me = this.#hooks.client.me();
+    const requestId = newUuid(this.#host);
+    const conversationId = groupConversationId(me, requestId);
+    const made: LocalGroup = {
+      conversationId,
+      requestId,
+      name: onOneLine(group.name),
+      members: group.members.filter((user) => user !== me),
+      encryption: group.encryption,
+      createTimeMs: this.#host.nowMs(),
+    };
     this.#own.setGroup(made);
     this.#adopt(made);
     this.#hooks.changed(conversationId);
@@ -85,7 +96,7 @@ export class GroupMaker {
 
   #make(id: ConversationId): void {
     const group = this.#own.groups.get(id);
-    if (group === undefined || group.failed !== undefined) return;
+    if (group === undefined || (group.failed !== undefined && !isForLater(group.failed))) return;
     if (!this.#hooks.client.isReady() || this.#making.has(id)) return;
     this.#making.add(id);
     const { requestId, members, encryption } = group;
@@ -110,14 +121,14 @@ export class GroupMaker {
       this.#hooks.left(id);
       return this.#release(id);
     }
-    // KEYS_EXHAUSTED: somebody here has none, and may never have any.
+    // KEYS_EXHAUSTED: somebody here has none, and may never have any. It is told, and tried again all the same.
     if (!isForLater(reason) || reason === 'KEYS_EXHAUSTED') {
       // The group's messages stay, unsent, and say so: nothing that a person wrote is dropped silently.
       this.#own.setGroup({ ...group, failed: reason });
-      return this.#hooks.changed(id);
+      this.#hooks.changed(id);
     }
     if (!this.#hooks.client.isReady()) return;
-    this.#cancel ??= this.#host.after(RETRY_MS, () => {
+    this.#cancel ??= this.#host.after(group.failed === undefined ? RETRY_MS : SELDOM_MS, () => {
       this.#cancel = undefined;
       for (const each of this.#own.groups.keys()) this.#make(each);
     });
@@ -129,18 +140,6 @@ export class GroupMaker {
     this.#hooks.hold(id, false);
     this.#hooks.changed(id);
   }
-}
-
-function newLocalGroup(host: HostPort, me: UserId, group: NewGroup): LocalGroup {
-  const requestId = newUuid(host);
-  return {
-    conversationId: groupConversationId(me, requestId),
-    requestId,
-    name: onOneLine(group.name),
-    members: group.members.filter((user) => user !== me),
-    encryption: group.encryption,
-    createTimeMs: host.nowMs(),
-  };
 }
 
 function logOfLocalGroup(group: LocalGroup, me: UserId): ConversationLog {

@@ -125,4 +125,24 @@ describe('encrypted groups', () => {
     const { failed, canSend } = made.info.get();
     assert.deepEqual([failed, canSend], ['KEYS_EXHAUSTED', false]);
   });
+
+  it('are made once the last member has keys, and their messages go then', async () => {
+    const crew = new Crew();
+    const ana = await crew.encrypted(ANA);
+    let refused = 0;
+    crew.server.onRequest = (frame, connection) =>
+      frame.call?.method === 'Conversations.Create' && ++refused > 0
+        ? { error: { reason: 'KEYS_EXHAUSTED', metadata: { userId: BO } } }
+        : crew.keys.answer(frame, connection);
+    const made = ana.client.encrypted?.createGroup({ name: 'The crew', members: [BO] });
+    assert.ok(made !== undefined);
+    const ref = made.send(say('hello'));
+    await crew.advance(600_000);
+    assert.ok(refused > 5 && refused < 70, `${refused} tries`);
+    crew.server.onRequest = crew.keys.answer;
+    await crew.advance(11_000);
+    const { failed, canSend, name } = made.info.get();
+    assert.deepEqual([failed, canSend, name], [undefined, true, 'The crew']);
+    assert.ok((await ref.accepted).sequence > 1);
+  });
 });
