@@ -110,7 +110,11 @@ export function refusalOf(error: unknown): ParleyError {
   const { path, wanted } = error;
   switch (error.fault) {
     case 'unknown-field':
-      return new ParleyError('UNKNOWN_FIELD', `${path} is not known to this version`, { path });
+      return new ParleyError(
+        'UNKNOWN_FIELD',
+        `${path} ${wanted || 'is not known to this version'}`,
+        { path },
+      );
     case 'bad-text':
       return new ParleyError('BAD_TEXT', `${path} is not UTF-8`, { field: path });
     case 'bad-field':

@@ -126,6 +126,13 @@ class MessageCodec {
     this.typeName = desc.typeName;
   }
 
+  /** People copy `display_name` from the .proto files. '' = no field is meant. */
+  #spelling(key: string): string {
+    const letters = key.replaceAll(/[_-]/g, '').toLowerCase();
+    const meant = [...this.#byName.keys()].find((name) => name.toLowerCase() === letters);
+    return meant === undefined ? '' : `is written ${meant}`;
+  }
+
   fromJson(value: unknown, path = '', depth = 0): Shape {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
       throw new DecodeError('malformed', path, 'is not an object');
@@ -134,7 +141,7 @@ class MessageCodec {
     for (const [key, item] of Object.entries(value)) {
       const field = this.#byName.get(key);
       const at = path === '' ? key : `${path}.${key}`;
-      if (field === undefined) throw new DecodeError('unknown-field', at);
+      if (field === undefined) throw new DecodeError('unknown-field', at, this.#spelling(key));
       if (item !== null && item !== undefined)
         message[field.name] = field.fromJson(item, at, depth + 1);
     }

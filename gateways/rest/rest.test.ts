@@ -283,6 +283,7 @@ describe('REST', () => {
     for (const [body, message] of [
       [{ displayName: 5 }, 'displayName is not text'],
       [{ nickname: 'Ann' }, 'nickname is not known to this version'],
+      [{ display_name: 'Ann' }, 'display_name is written displayName'],
       [{ user: { displayName: 5 } }, 'user.displayName is not text'],
     ] as const) {
       const patched = await house.ask('PATCH /v1/users/me', { token: ann.token, body });
