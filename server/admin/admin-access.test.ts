@@ -231,6 +231,22 @@ describe('who may operate a server over HTTP', () => {
     assert.deepEqual(acts[0]?.details, { set: ['PARLEY_SMTP_URL=…', '…', 'signup=closed'] });
   });
 
+  it('of a move of the logs an entry says where to, without the password', async () => {
+    const admin = person('admin');
+    const shown = {
+      '': 'own',
+      'postgres://parley:hidden@db/chat?password=hidden': 'postgres://db/chat',
+      'kafka://parley:hidden@one/chat': 'kafka://one/chat',
+      'kafka://parley:hidden?x@one/chat': 'an address that cannot be read',
+      'postgres://parley:hidden/x@db/chat': 'an address that cannot be read',
+    };
+    for (const url of Object.keys(shown)) await ask('MoveLogs', admin, { url });
+    assert.deepEqual(
+      acts.map(({ details }) => details),
+      Object.values(shown).map((url) => ({ url })),
+    );
+  });
+
   it('somebody who is no operator cannot fill the log with requests that differ', async () => {
     const user = person('');
     for (let i = 0; i < 20; i++) {

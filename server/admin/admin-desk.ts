@@ -193,7 +193,7 @@ function shortened(
   told = (text: string): string => text,
 ): ActDetails[string] | undefined {
   if (typeof value === 'number' || typeof value === 'boolean') return value;
-  if (typeof value === 'string') return value === '' ? undefined : told(value).slice(0, TEXT_MAX);
+  if (typeof value === 'string') return told(value).slice(0, TEXT_MAX) || undefined;
   if (!Array.isArray(value) || value.length === 0) return undefined;
   return value.slice(0, ITEMS_MAX).map((item) => told(String(item)).slice(0, TEXT_MAX));
 }

@@ -7,6 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { toldChange } from '../live/live-settings.ts';
+import { shownLogUrl } from '../open-log-engine.ts';
 
 export interface AdminRule<Field extends string = string> {
   /**
@@ -53,6 +54,11 @@ function machine<F extends string>(rule: AdminRule<F>): AdminRule<F> {
   return { ...rule, isMachine: true };
 }
 
+/** The address of an engine holds a password, and none means the nodes' own logs. */
+function toldLogUrl(url: string): string {
+  return url === '' ? 'own' : shownLogUrl(url);
+}
+
 const RULES: Rules = {
   getStatus: machine(looks()),
   getCluster: machine(looks()),
@@ -65,9 +71,8 @@ const RULES: Rules = {
   undrainNode: machine(acts('node')),
   transferShard: machine(acts('shard', ['node'])),
   getLogs: machine(looks()),
-  // The address holds a password.
-  moveLogs: machine(grave()),
-  stepLogMove: machine(grave('', ['check'])),
+  moveLogs: { ...machine(grave('', ['url'])), told: toldLogUrl },
+  stepLogMove: { ...machine(grave('', ['url', 'check'])), told: toldLogUrl },
   // Its code brings the key file.
   addNode: grave('address', ['gateway']),
   removeNode: machine(looks('node')),
