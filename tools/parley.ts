@@ -125,13 +125,19 @@ async function main(): Promise<void> {
   ];
   for (const command of commands) program.addCommand(command);
   for (const command of [program, ...commands, ...commands.flatMap((each) => each.commands)])
-    command.exitOverride();
+    command.exitOverride().configureOutput({ outputError: (text, write) => write(hinted(text)) });
   for (const leaf of commands.flatMap((each) => each.commands)) leaf.showHelpAfterError();
   try {
     await program.parseAsync();
   } catch (thrown) {
     process.exitCode = exitCodeOf(thrown);
   }
+}
+
+/** A word too many is as a rule the second half of a value. */
+function hinted(complaint: string): string {
+  if (!complaint.startsWith('error: too many arguments')) return complaint;
+  return `${complaint}A value with a space in it needs quotes, as in "2 million" or "Ana Pike".\n`;
 }
 
 function exitCodeOf(thrown: unknown): number {

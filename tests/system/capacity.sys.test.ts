@@ -76,6 +76,7 @@ describe('parley capacity', function () {
   it('refuses with the cause, before it measures', async () => {
     const refused = [
       ['--nodes 5', 2, /--nodes needs --users/],
+      ['--users 2 million', 2, /too many arguments.*\n.*needs quotes/],
       ['--users 1M --shards 10', 2, /power of two/],
       [`--users 1M --costs ${folder}/none`, 1, /none cannot be read \(ENOENT\)/],
       [`--save-costs ${folder}/data.env`, 1, /something else has that name/],

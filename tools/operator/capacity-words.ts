@@ -58,10 +58,11 @@ export function planInWords(
   const used = (Object.entries(plan.used) as [Limit, number][])
     .filter(([, share]) => share > 0)
     .toSorted((a, b) => b[1] - a[1]);
+  const given = machine.diskBytes === undefined ? '' : `; --disk gives ${size(machine.diskBytes)}`;
   const rows = [
     ['nodes', `${exactly(plan.nodes)}, with ${counted(plan.shards, 'shard')} and ${counted(plan.replicas, 'replica')} of each`],
-    ['disks', `${exactly(plan.nodes)} of ${size(plan.diskBytes)}, one for each node`],
-    ['memory', `${size(plan.memoryBytes)} for each node`],
+    ['disks', `${exactly(plan.nodes)} of ${size(plan.diskBytes)}, one for each node: what is needed${given}`],
+    ['memory', `${size(plan.memoryBytes)} for each node: what is needed`],
     ['P99', plan.p99Ms === null ? 'none: messages come faster than they are taken' : `${about(plan.p99Ms)} ms from sender to receiver`],
     ['PostgreSQL', `${about(plan.databaseCores)} cores, in one server for all nodes`],
     ['at the peak', `${about(plan.messagesPerSecond)} messages a second, ${about(plan.connections)} connections`],
@@ -131,6 +132,10 @@ function costsInWords(costs: Costs): string[] {
     '',
     `Costs in µs of processor time each, measured on ${machine.replace(/\p{C}/gu, '')}:`,
     table(['PART', ...titles, 'SEARCH: SHARD', 'MESSAGE'], rows, Infinity),
+    'PART: a thread of a node; rest is its other threads, database its share of PostgreSQL.',
+    'SECONDS: a second of running idle. TURNS: being woken. SLABS: a batch of records between threads or nodes.',
+    'DELIVERIES: a message to one connection. MARKS: delivered or read. COPIES: a message, or a mark, to another replica.',
+    'SEARCH: what its index takes for a shard in a second, and for a message.',
     `What comes within ${gatherMs} ms goes together, on a full node within ${fullGatherMs} ms.`,
     `P99 where nothing is busy, on 1, 2 and 3 nodes: ${calmP99Ms.map(about).join(', ')} ms.`,
   ];
