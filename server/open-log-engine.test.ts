@@ -46,7 +46,8 @@ describe('the address of a log engine', () => {
     for (const url of ['postgres://one/chat?sslrootcert=/no/ca.pem', 'kafkas://one?ca=/no/ca.pem'])
       await assert.rejects(openLogEngine(url), {
         reason: 'BAD_FIELD',
-        message: /^\/no\/ca.pem, which \w+ in PARLEY_LOG_URL names, cannot be read \(ENOENT\)$/,
+        message:
+          /^\/no\/ca.pem, which \w+ in the address of the logs names, cannot be read \(ENOENT\)$/,
       });
   });
 });

@@ -36,7 +36,7 @@ async function kafkaDriver(url: string): Promise<LogDriver> {
     return new KafkaDriver({ ...target, security: securityOf(target) });
   } catch (cause) {
     throw misconfigured(
-      `${target.caFile}, which ca in PARLEY_LOG_URL names, cannot be read (${errnoOf(cause)})`,
+      `${target.caFile}, which ca in the address of the logs names, cannot be read (${errnoOf(cause)})`,
     );
   }
 }
@@ -50,7 +50,7 @@ async function postgresDriver(url: string): Promise<LogDriver> {
   const { clientConfig } = await import('../services/identity/adapters/database-target.ts');
   const { PostgresDriver } = await import('../storage-engine/log-engines/postgres-driver.ts');
   try {
-    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'PARLEY_LOG_URL'));
+    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'the address of the logs'));
     return new PostgresDriver({ hosts, schema: target.schema });
   } catch (cause) {
     throw cause instanceof ParleyError ? misconfigured(cause.message) : cause;

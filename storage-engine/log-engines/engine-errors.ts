@@ -24,7 +24,7 @@ export function checkSameLogs(where: string, logs: { found: Logs; wanted: Logs }
   const { found, wanted } = logs;
   if (found.cluster !== wanted.cluster)
     throw misconfigured(
-      `${where} holds the logs of another cluster (${found.cluster}; this one is ${wanted.cluster}): give each cluster a place of its own in PARLEY_LOG_URL`,
+      `${where} holds the logs of another cluster (${found.cluster}; this one is ${wanted.cluster}): give each cluster a place of its own in the address of its logs`,
     );
   if (found.shards !== wanted.shards)
     throw misconfigured(

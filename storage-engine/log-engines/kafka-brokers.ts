@@ -191,6 +191,6 @@ function refusalOf(thrown: unknown): ParleyError {
         ? serverErrorMessage
         : at.message;
   }
-  const message = `the Kafka of PARLEY_LOG_URL cannot be used (${words})`;
+  const message = `the Kafka of the logs cannot be used (${words})`;
   return isLasting ? misconfigured(message) : unavailable(message);
 }

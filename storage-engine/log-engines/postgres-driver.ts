@@ -150,12 +150,12 @@ export function postgresDurability(settings: ReadonlyMap<string, string>): Durab
     return {
       promise: 'committed',
       warnings: [
-        "the server of PARLEY_LOG_URL does not show PostgreSQL's settings of durability: see in its manual that a commit is synced and replicated before it is answered",
+        "the server of the logs does not show PostgreSQL's settings of durability: see in its manual that a commit is synced and replicated before it is answered",
       ],
     };
   const warnings: string[] = [];
   const warn = (what: string, mend: string): void =>
-    void warnings.push(`the PostgreSQL of PARLEY_LOG_URL ${what}: set ${mend}`);
+    void warnings.push(`the PostgreSQL of the logs ${what}: set ${mend}`);
   const [commitOn, lost] = ['synchronous_commit = on', 'loses acknowledged messages'];
   if (fsync === 'off') warn(`never syncs, so a power cut ${lost}`, 'fsync = on');
   if (commit === 'off') warn(`answers before it syncs, so a crash ${lost}`, commitOn);

@@ -172,7 +172,7 @@ function refusalOf(failures: readonly Failure[]): ParleyError {
   const each = failures.map(
     ({ client, cause }) => `${client.host}:${client.port}: ${wordsOf(cause)}`,
   );
-  const message = `the PostgreSQL of PARLEY_LOG_URL cannot be used (${each.join('; ')})`;
+  const message = `the PostgreSQL of the logs cannot be used (${each.join('; ')})`;
   const lasting = failures.find(({ cause }) => isLasting(cause));
   return lasting === undefined
     ? unavailable(message, failures[0]?.cause)

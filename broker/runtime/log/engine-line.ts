@@ -71,6 +71,7 @@ export class EngineLine {
   #feedTrouble: string | undefined;
   #appendTrouble: { readonly cause: string; readonly atMs: number } | undefined;
   #told: string | undefined;
+  #isAnnounced = false;
   durability: Durability | undefined;
 
   constructor(parts: EngineLineParts) {
@@ -90,6 +91,7 @@ export class EngineLine {
 
   start(): void {
     this.#looking ??= this.#parts.timers.every(LOOK_MS, () => this.#look());
+    this.#announce();
     this.#look();
   }
 
@@ -135,16 +137,14 @@ export class EngineLine {
   // ---- inside
 
   async #open(): Promise<void> {
-    const { connect, logs, log } = this.#parts;
+    const { connect, logs } = this.#parts;
     const engine = (this.#engine ??= await connect());
     if (this.#isClosed) return engine.close();
     const durability = await engine.open(logs);
     if (this.#isClosed) return;
     this.durability = durability;
     this.#askTrouble = undefined;
-    log.info('the log engine is open', { acknowledges: durability.promise });
-    for (const warning of durability.warnings)
-      log.warn('the log engine can lose what it has acknowledged', { cause: warning });
+    this.#announce();
     this.#feed = engine.feed({
       records: (records) => this.#guarded(() => this.#show(records)),
       trimmed: (shard) => this.#guarded(() => this.#readers.get(shard)?.trimmed()),
@@ -152,6 +152,17 @@ export class EngineLine {
         this.#feedTrouble = cause === undefined ? undefined : this.#failed(cause);
       },
     });
+  }
+
+  /** What an engine promises matters once a shard is on it, not while it is only checked or emptied. */
+  #announce(): void {
+    const { durability } = this;
+    if (durability === undefined || this.#looking === undefined || this.#isAnnounced) return;
+    this.#isAnnounced = true;
+    const { log } = this.#parts;
+    log.info('the log engine is open', { acknowledges: durability.promise });
+    for (const warning of durability.warnings)
+      log.warn('the log engine can lose what it has acknowledged', { cause: warning });
   }
 
   #show(records: readonly StoredRecord[]): void {

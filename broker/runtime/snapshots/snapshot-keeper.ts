@@ -45,6 +45,8 @@ export class SnapshotKeeper {
   readonly #parts: SnapshotParts;
   readonly #shelf: SnapshotShelf;
   readonly #known = new Map<ShardUnit, Known>();
+  /** Shards that were cleared after a move back, and that no line of the log has told of yet. */
+  #cleared = 0;
   written = 0;
 
   constructor(parts: SnapshotParts, shelf: SnapshotShelf) {
@@ -89,6 +91,16 @@ export class SnapshotKeeper {
           );
       }
     }
+    this.#tellCleared();
+  }
+
+  /** One line for all shards that are led here. */
+  #tellCleared(): void {
+    if (this.#cleared === 0) return;
+    for (const { term, clearedEra } of this.#known.values())
+      if (term !== 0 && !isEngineEra(eraOf(term)) && clearedEra < eraOf(term)) return;
+    this.#parts.log.info(CLEARED, { shards: this.#cleared });
+    this.#cleared = 0;
   }
 
   #knownOf(unit: ShardUnit): Known {
@@ -225,6 +237,7 @@ export class SnapshotKeeper {
     // What a restored copy finds belongs to the cluster that it was copied from.
     if (await options.areOurs()) {
       const [last] = (await this.#shelf.find(shard)).snapshots;
+      let isTrimmed = false;
       try {
         if (last !== undefined && last.keeper.era < era)
           await engines.using(engines.urlFor(last.keeper.url), async (engine) => {
@@ -232,12 +245,14 @@ export class SnapshotKeeper {
             // The log had not gone to an engine again when that one answered.
             await replica.readIndex();
             if (shardLog.keeper.era === era && through > 0) await engine.trim(shard, through);
+            isTrimmed = shardLog.keeper.era === era;
           });
       } catch (error) {
         if (!replica.isServing) return;
         log.warn(STILL_THERE, { shard, cause: causeOf(error) });
       }
       await this.#shelf.remove(shard, (name) => indexIn(name) <= applied);
+      if (isTrimmed) this.#cleared++;
     }
     known.clearedEra = era;
   }
@@ -250,4 +265,6 @@ export class SnapshotKeeper {
   }
 }
 
+const CLEARED =
+  'the clean-up after the move has ended: snapshots and records on the engine are removed';
 const STILL_THERE = 'the engine that a log has left still holds its records: remove them there';

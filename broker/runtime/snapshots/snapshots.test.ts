@@ -19,6 +19,7 @@ const PATIENCE_MS = 60_000;
 class Site {
   readonly storage = new MemorySnapshots();
   readonly said: string[] = [];
+  readonly told: string[] = [];
   readonly on: EngineCluster;
   /** As PARLEY_LOG_URL at the next start. */
   url: string | undefined;
@@ -27,7 +28,8 @@ class Site {
     this.url = url;
     const note = (message: string, fields?: LogFields): void =>
       void this.said.push(`${message}: ${String(fields?.['cause'])}`);
-    const log: Logger = { ...SILENT, warn: note, error: note };
+    const info = (message: string): void => void this.told.push(message);
+    const log: Logger = { ...SILENT, info, warn: note, error: note };
     this.on = new EngineCluster(nodes, {
       beginsOnEngine: false,
       log,
@@ -152,6 +154,9 @@ describe('snapshots of logs on an engine', function () {
     assert.deepEqual(
       site.on.logs.shards.flatMap(({ records }) => records),
       [],
+    );
+    await site.until(() =>
+      site.told.some((line) => line.startsWith('the clean-up after the move')),
     );
     await site.on.agree();
   });
