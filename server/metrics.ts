@@ -32,7 +32,9 @@ export class MetricsPage {
       collectDefaultMetrics({ register: this.#process, prefix: 'parley_process_' });
     }
     const samples = [...(await this.#collect()), ...threadTime('main')];
-    return `${await this.#process.metrics()}\n${await textOf(samples)}`;
+    // A loop that was watched for no time yet has no mean delay, which the library writes as `Nan`.
+    const process = (await this.#process.metrics()).replaceAll(/ Nan$/gm, ' 0');
+    return `${process}\n${await textOf(samples)}`;
   }
 }
 
