@@ -6,7 +6,6 @@
  *   store-0   broker: shards, state (RocksDB)      store-0-sync  its log
  *   gateway   gateway: WebSockets, REST, the web client
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   MessageChannel,
   type MessagePort,
@@ -55,6 +54,7 @@ import { grpcFront, type GrpcFront } from './grpc-front.ts';
 import type { GatewayCalls, GatewayThreadOptions, MainCalls } from './threads/gateway-thread.ts';
 import type { StoreCalls } from './threads/store-thread.ts';
 import { recallCluster } from './snapshots/recall-cluster.ts';
+import { CLIENTS_SHARE, endAccounts, endWorkers } from './stop-times.ts';
 import { spawnThread, type Thread } from './threads/spawn.ts';
 import { startStore } from './threads/start-store.ts';
 import { withLevel } from './upgrade.ts';
@@ -71,9 +71,6 @@ export interface NodeParts {
 }
 
 const SWEEP_MS = 1000;
-/** Of a stop's time, for clients to move and for the accounts to end. The store must flush too. */
-const CLIENTS_SHARE = 1 / 2;
-const ACCOUNTS_SHARE = 1 / 3;
 
 export class ParleyNode {
   /** With the configuration as it is at any moment. */
@@ -275,18 +272,21 @@ export class ParleyNode {
     await this.#starting;
     clearInterval(this.#sweep);
     this.#operated.stop();
-    await this.#settings.stop();
     this.#backups?.stop();
-    await this.#gateway?.calls.empty(this.#parts.config.drainDeadlineMs * CLIENTS_SHARE);
+    const { config, log } = this.#parts;
+    const stopMs = config.drainDeadlineMs;
+    await this.#gateway?.calls.empty(stopMs * CLIENTS_SHARE);
     await Promise.all([
-      this.#workers?.stop(),
-      this.#media?.stop(),
+      endWorkers(stopMs, log, [this.#settings.stop(), this.#workers?.stop(), this.#media?.stop()]),
       this.#grpc?.stop(),
       this.#gateway?.calls.stop(),
     ]);
     this.#stores?.stop();
     try {
-      await this.#endAccounts(Math.round(this.#parts.config.drainDeadlineMs * ACCOUNTS_SHARE));
+      await endAccounts(stopMs, async (deadlineMs) => {
+        await this.#accountNews.stop();
+        await this.#accounts?.stop(deadlineMs);
+      });
     } finally {
       // Closed before the kernel's lock is released: a socket of this name that is made later is another
       // server's.
@@ -328,15 +328,6 @@ export class ParleyNode {
     if (this.#isStopping) return ['stopping'];
     if (this.#served === undefined) return ['starting'];
     return this.#operated.isDrained ? ['draining'] : [];
-  }
-
-  /** Bounded, so that the store has time left to flush. */
-  async #endAccounts(deadlineMs: number): Promise<void> {
-    const ended = this.#accountNews.stop().then(() => this.#accounts?.stop(deadlineMs));
-    const late = sleep(deadlineMs, undefined, { ref: false }).then(() => {
-      throw new ParleyError('DEADLINE', `the accounts did not end in ${deadlineMs} ms`);
-    });
-    await Promise.race([ended, late]);
   }
 
   // uWebSockets.js aborts the process when its thread ends while it still holds a handle; the

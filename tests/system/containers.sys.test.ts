@@ -11,7 +11,7 @@ import { call } from '../../bench/accounts.ts';
 import { processTree } from '../../bench/machine.ts';
 import { readPostmaster } from '../../server/postmaster.ts';
 import { person, type Account } from './conformance/accounts.ts';
-import { isAlive, runToEnd, until } from './life-kit.ts';
+import { isAlive, pause, runToEnd, until } from './life-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 /** Runs a command as another container does: without sight of any process of this one. */
@@ -49,13 +49,19 @@ describe('a server and a start from another container on the same data', () => {
   });
 
   it('PostgreSQL that does not end: the store is closed in good order all the same, and nothing is lost', async () => {
-    await server.start({ PARLEY_DRAIN_DEADLINE_MS: '3000' });
+    await server.start({ PARLEY_DRAIN_DEADLINE_MS: '12000' });
     const ana = await person(server.url, 'ana');
     const postmaster = server.postmasterPid() ?? assert.fail();
+    // It comes first, so that no child of it begins or is gone after they were listed.
     process.kill(postmaster, 'SIGSTOP');
-    assert.equal(await server.stop(), 70, server.log);
-    assert.match(server.log, /the accounts did not end in 1000 ms/);
-    process.kill(postmaster, 'SIGCONT');
+    const postgres = processTree(postmaster);
+    for (const pid of postgres) process.kill(pid, 'SIGSTOP');
+    // Meanwhile the workers ask it something, and are left waiting.
+    await pause(1500);
+    const code = await server.stop();
+    for (const pid of postgres) if (isAlive(pid)) process.kill(pid, 'SIGCONT');
+    assert.equal(code, 70, server.log);
+    assert.match(server.log, /the accounts did not end in 4000 ms/);
     await server.start();
     assert.match(server.log, /"verdict":"clean"/);
     await isKnown(ana);

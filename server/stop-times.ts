@@ -1,0 +1,32 @@
+/** How the time of a stop is shared, so that a database that hangs leaves the store time to flush. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { atMost } from '../broker/runtime/at-most.ts';
+import { ParleyError } from '../core/errors.ts';
+import type { Logger } from '../core/observe.ts';
+import { REAL_TIMERS } from './real-time.ts';
+
+export const CLIENTS_SHARE: number = 1 / 2;
+const WORKERS_SHARE = 1 / 3;
+const ACCOUNTS_SHARE = 1 / 3;
+
+/** What they leave unfinished is done again after the next start, as after a kill. */
+export function endWorkers(
+  stopMs: number,
+  log: Logger,
+  ending: readonly (Promise<void> | undefined)[],
+): Promise<void> {
+  const work = Promise.all(ending.map(async (one) => one)).then(() => undefined);
+  return atMost({ timers: REAL_TIMERS, log }, stopMs * WORKERS_SHARE, { what: 'workers', work });
+}
+
+/** Rejects when the accounts are late. */
+export async function endAccounts(
+  stopMs: number,
+  end: (deadlineMs: number) => Promise<void>,
+): Promise<void> {
+  const deadlineMs = Math.round(stopMs * ACCOUNTS_SHARE);
+  const late = sleep(deadlineMs, undefined, { ref: false }).then(() => {
+    throw new ParleyError('DEADLINE', `the accounts did not end in ${deadlineMs} ms`);
+  });
+  await Promise.race([end(deadlineMs), late]);
+}
