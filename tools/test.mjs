@@ -104,8 +104,8 @@ const UWS = 'gateways/websocket/uws-socket.test.ts';
 
 /** More would take the processor from tests that promise times. */
 const SUITES_AT_ONCE = Math.min(2, availableParallelism());
-/** Several times what the longest takes on a busy machine; a test that hangs ends by its own limit. */
-const SUITE_MINUTES_MAX = 30;
+/** Twice what the longest takes on two cores; a test that hangs ends by its own limit. */
+const SUITE_MINUTES_MAX = 45;
 /** Output kept of each suite: more than the report of its failures. */
 const KEPT_CHARS = 4 * 1024 * 1024;
 
