@@ -85,10 +85,12 @@ export async function until(
   what: string,
   deadlineMs = 10_000,
 ): Promise<void> {
-  const end = performance.now() + deadlineMs;
+  const beganMs = performance.now();
   while (!(await holds())) {
-    assert.ok(performance.now() < end, `not within ${deadlineMs} ms: ${what}`);
-    await new Promise((done) => setTimeout(done, 20));
+    const waitedMs = performance.now() - beganMs;
+    assert.ok(waitedMs < deadlineMs, `not within ${deadlineMs} ms: ${what}`);
+    // Less often the longer it takes: a look may be a request, and a user's requests are limited.
+    await pause(Math.min(250, Math.max(20, waitedMs / 20)));
   }
 }
 
