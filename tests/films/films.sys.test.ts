@@ -12,6 +12,9 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 const made = (...args: string[]): Buffer =>
   spawnSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', ...args, 'pipe:1'], { maxBuffer: 1e8 }).stdout;
 
+/** What the server gives a file, and some more. */
+const CONVERTED_MS_MAX = 90_000;
+
 describe('smaller versions of films (R069)', () => {
   const server = new ServerUnderTest();
   let ana: Sender;
@@ -25,10 +28,14 @@ describe('smaller versions of films (R069)', () => {
   async function versions(bytes: Buffer, mimeType: string, count: number): Promise<Json[]> {
     const mediaId = await ana.upload(bytes, { mimeType });
     let found: Json[] = [];
-    await until(async () => {
-      found = ((await ana.get(`GET /v1/media/${mediaId}`))['renditions'] ?? []) as Json[];
-      return found.length === count;
-    }, `${count} versions`);
+    await until(
+      async () => {
+        found = ((await ana.get(`GET /v1/media/${mediaId}`))['renditions'] ?? []) as Json[];
+        return found.length === count;
+      },
+      `${count} versions`,
+      CONVERTED_MS_MAX,
+    );
     return found;
   }
 
