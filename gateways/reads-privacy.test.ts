@@ -65,7 +65,7 @@ describe('marks of a user who hides reads', () => {
     house.hiding.add(encodeId('usr', ann));
     house.nowMs = 10_000;
     assert.equal(await house.reads(ann), false, 'nobody waits for what is known');
-    await new Promise((done) => setTimeout(done, 5));
+    await new Promise<void>((done) => REAL_TIMERS.soon(done));
     assert.equal(await house.reads(ann), true);
   });
 
