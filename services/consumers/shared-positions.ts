@@ -205,7 +205,7 @@ export class SharedPositions implements Positions {
 
   #transaction<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
     return this.#options.database.session(
-      (session) => inTransaction(session, () => work(session)),
+      (session) => inTransaction(session, () => work(session), LEASE_MS),
       AbortSignal.timeout(SAVE_MS_MAX),
     );
   }

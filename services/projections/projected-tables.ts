@@ -256,7 +256,7 @@ export class ProjectedTables {
 
   #transaction(work: (session: DatabaseSession) => Promise<void>): Promise<void> {
     return this.#database.session(
-      (session) => inTransaction(session, () => work(session)),
+      (session) => inTransaction(session, () => work(session), LEASE_MS),
       AbortSignal.timeout(WRITE_MS_MAX),
     );
   }

@@ -6,6 +6,8 @@ import { SharedPositions } from '../../services/consumers/shared-positions.ts';
 import { Database } from '../../services/identity/adapters/database.ts';
 import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
 import { IdentityBench } from './identity-bench.ts';
+import { until } from './life-kit.ts';
+import { StandingDatabase } from './standing-database.ts';
 
 const SHARDS = 16;
 
@@ -23,8 +25,11 @@ describe('workers that share shards', () => {
     for (const database of databases.splice(0)) await database.stop();
   });
 
-  async function worker(name: string, isHelper = false): Promise<SharedPositions> {
-    const database = new Database({ target, poolMax: 1 });
+  async function worker(
+    name: string,
+    isHelper = false,
+    database = new Database({ target, poolMax: 1 }),
+  ): Promise<SharedPositions> {
     databases.push(database);
     const options = { database, consumer: 'test', worker: name, isHelper, shards: SHARDS };
     const positions = new SharedPositions(options);
@@ -67,6 +72,20 @@ describe('workers that share shards', () => {
     assert.equal(held.length, SHARDS);
     assert.deepEqual(held[3], at(3, 77));
     await assert.rejects(one.save([at(3, 78)]), NotHeld);
+  });
+
+  it('so are those of one that stands still with their rows locked', async () => {
+    const database = new StandingDatabase({ target, poolMax: 1 });
+    const [one, two] = [await worker('one', false, database), await worker('two')];
+    await one.hold();
+    const stands = database.standStill();
+    const late = assert.rejects(one.save([at(3, 77)]), { reason: 'BACKEND_UNAVAILABLE' });
+    const goOn = await stands;
+    await until(async () => (await shardsOf(two)).length === SHARDS, 'all shards', 25_000).finally(
+      goOn,
+    );
+    await late;
+    assert.equal((await two.hold())[3], 3);
   });
 
   it('one that leaves gives its shards up at once', async () => {

@@ -18,6 +18,7 @@ import { ProjectedTables } from '../../services/projections/projected-tables.ts'
 import { Projector } from '../../services/projections/projector.ts';
 import { IdentityBench } from './identity-bench.ts';
 import { until } from './life-kit.ts';
+import { StandingDatabase } from './standing-database.ts';
 
 const answers = {
   journal: codecOf(JournalAnswerSchema),
@@ -147,6 +148,21 @@ describe('filling tables', () => {
     journal.first = 2;
     journal.write(1, 'trimmed');
     await shows('');
+  });
+
+  it('another server goes on when one stands still in the middle of a write', async () => {
+    const database = new StandingDatabase({ target, poolMax: 1 });
+    const one = new ProjectedTables(database, 'one');
+    await one.prepare();
+    const held = (await one.hold(undefined)) ?? assert.fail('no lease');
+    const stands = database.standStill();
+    const late = assert.rejects(one.open(held), { reason: 'BACKEND_UNAVAILABLE' });
+    const goOn = await stands;
+    journal.write(1, 'meanwhile');
+    fill('two');
+    await until(async () => (await contents()) === 'meanwhile', 'the row', 60_000).finally(goOn);
+    await late;
+    await one.stop();
   });
 
   it('a shard without a leader keeps nothing from the others', async () => {

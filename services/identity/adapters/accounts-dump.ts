@@ -8,7 +8,7 @@
 import { ParleyError } from '../../../core/errors.ts';
 import { tablesOf, type TablesOf } from './account-tables.ts';
 import type { Database, DatabaseSession } from './database.ts';
-import { inTransaction, migrate } from './migrate.ts';
+import { ANY_SILENCE, inTransaction, migrate } from './migrate.ts';
 
 /** A row may have a few hundred KiB. */
 const ROWS_AT_ONCE = 200;
@@ -93,28 +93,32 @@ export async function loadAccounts(
   for (; next.done !== true && next.value.startsWith('S '); next = await reader.next())
     await makeTables(database, parts, next.value.slice(2));
   await database.session((session) =>
-    inTransaction(session, async () => {
-      let table = '';
-      let rows: string[] = [];
-      const flush = async (): Promise<void> => {
-        if (rows.length > 0) await insert(session, table, rows);
-        rows = [];
-      };
-      for (; next.done !== true; next = await reader.next()) {
-        const line = next.value;
-        if (line.startsWith('R ')) {
-          if (rows.push(line.slice(2)) === ROWS_AT_ONCE) await flush();
-          continue;
+    inTransaction(
+      session,
+      async () => {
+        let table = '';
+        let rows: string[] = [];
+        const flush = async (): Promise<void> => {
+          if (rows.length > 0) await insert(session, table, rows);
+          rows = [];
+        };
+        for (; next.done !== true; next = await reader.next()) {
+          const line = next.value;
+          if (line.startsWith('R ')) {
+            if (rows.push(line.slice(2)) === ROWS_AT_ONCE) await flush();
+            continue;
+          }
+          await flush();
+          if (table !== '') await countOn(session, table);
+          table = line.slice(2);
+          // What migrations put there by themselves.
+          await session.run(`delete from ${table}`);
         }
         await flush();
         if (table !== '') await countOn(session, table);
-        table = line.slice(2);
-        // What migrations put there by themselves.
-        await session.run(`delete from ${table}`);
-      }
-      await flush();
-      if (table !== '') await countOn(session, table);
-    }),
+      },
+      ANY_SILENCE,
+    ),
   );
 }
 

@@ -2,7 +2,7 @@
 import { ParleyError } from '../../../core/errors.ts';
 import { tablesOf } from './account-tables.ts';
 import type { Database, DatabaseSession } from './database.ts';
-import { inTransaction } from './migrate.ts';
+import { ANY_SILENCE, inTransaction } from './migrate.ts';
 import { MIGRATIONS } from './pg-stores.ts';
 
 /** A row may have a few hundred KiB. */
@@ -10,8 +10,11 @@ const ROWS_AT_ONCE = 100;
 /** Both have the schema of this version. Copies all or nothing; answers how many users there are. */
 export function copyAccounts(from: Database, to: Database): Promise<number> {
   return from.session((source) =>
-    inTransaction(source, () =>
-      to.session((target) => inTransaction(target, () => copyAll(source, target))),
+    inTransaction(
+      source,
+      () =>
+        to.session((target) => inTransaction(target, () => copyAll(source, target), ANY_SILENCE)),
+      ANY_SILENCE,
     ),
   );
 }

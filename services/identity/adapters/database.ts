@@ -187,7 +187,7 @@ function isConnectionLoss(cause: unknown): boolean {
   const code = codeOf(cause);
   if (/^(ECONN|ENOENT$|EPIPE$|ETIMEDOUT$|EHOSTUNREACH$|ENETUNREACH$|ENOTFOUND$|EAI_)/.test(code))
     return true;
-  if (/^57P0[123]$|^08/.test(code)) return true;
+  if (/^57P0[123]$|^25P03$|^08/.test(code)) return true;
   // pg has no codes for these.
   return (
     cause instanceof Error &&

@@ -62,12 +62,21 @@ function isLocked(thrown: unknown): boolean {
   return ('code' in thrown && thrown.code === '55P03') || isLocked(thrown.cause);
 }
 
-/** Commits what `work` did, or nothing of it: a session that fails closes its connection. */
+/** For a transaction in a database that no server uses yet: PostgreSQL's value for no limit. */
+export const ANY_SILENCE = 0;
+const SILENCE_MS_MAX = 30_000;
+
+/**
+ * Commits what `work` did, or nothing of it: a session that fails closes its connection. The database ends a
+ * transaction that says nothing for `silenceMsMax`: a node that stands still, or whose machine is gone, would
+ * keep its locks for hours.
+ */
 export async function inTransaction<T>(
   session: DatabaseSession,
   work: () => Promise<T>,
+  silenceMsMax: number = SILENCE_MS_MAX,
 ): Promise<T> {
-  await session.run('begin');
+  await session.run(`begin; set local idle_in_transaction_session_timeout = ${silenceMsMax}`);
   const result = await work();
   await session.run('commit');
   return result;
