@@ -13,94 +13,21 @@ import { join } from 'node:path';
 import { lackingChromium, lackingMachines, mayMount, runs } from './machine-has.mjs';
 import { left, signalGroup } from './process-group.mjs';
 import { ROOT, setup } from './setup.mjs';
+import {
+  BROWSER_LONG,
+  BROWSER_S3,
+  CLUSTER_LONG,
+  LARGE,
+  LOGS_IN_KAFKA,
+  LONG,
+  MACHINES,
+  MLS_VECTORS,
+  PROOFS,
+  SPEED,
+  UWS,
+} from './test-files.mjs';
 
 const COMPILERS = ['/usr/bin/gcc', '/usr/bin/cc', '/usr/bin/clang'];
-
-const SPEED = 'tests/browser/speed.sys.test.ts';
-const LARGE = [
-  'tests/browser/beside-load.sys.test.ts',
-  'tests/browser/encrypted-search.sys.test.ts',
-  'tests/browser/large.sys.test.ts',
-];
-/** Each screen as axe sees it, the whole walk over each carrier and before three nodes, and what takes its time by itself. */
-const BROWSER_LONG = [
-  'tests/browser/access.sys.test.ts',
-  'tests/browser/bots.sys.test.ts',
-  'tests/browser/cards.sys.test.ts',
-  'tests/browser/carriers.sys.test.ts',
-  'tests/browser/cluster.sys.test.ts',
-  'tests/browser/console.sys.test.ts',
-  'tests/browser/encryption.sys.test.ts',
-  'tests/browser/media.sys.test.ts',
-  'tests/browser/outage.sys.test.ts',
-  'tests/browser/privacy.sys.test.ts',
-  'tests/browser/push.sys.test.ts',
-  'tests/browser/sign-in.sys.test.ts',
-  'tests/browser/site.sys.test.ts',
-];
-
-/** Tests that start many servers one after the other: `npm test` has to end within ten minutes. */
-const LONG = [
-  'tests/system/access-matrix.sys.test.ts',
-  'tests/system/backup.sys.test.ts',
-  'tests/system/backup-kills.sys.test.ts',
-  'tests/system/bots.sys.test.ts',
-  'tests/system/capacity.sys.test.ts',
-  'tests/system/conformance-run.sys.test.ts',
-  'tests/system/containers.sys.test.ts',
-  'tests/system/life.sys.test.ts',
-  'tests/system/life-refusals.sys.test.ts',
-  'tests/system/released.sys.test.ts',
-  'tests/system/events.sys.test.ts',
-  'tests/system/events-kills.sys.test.ts',
-  'tests/system/governance.sys.test.ts',
-  'tests/system/history.sys.test.ts',
-  'tests/system/identity-nodes.sys.test.ts',
-  'tests/system/media-processing.sys.test.ts',
-  'tests/system/monitoring.sys.test.ts',
-  'tests/system/privacy.sys.test.ts',
-  'tests/system/projections.sys.test.ts',
-  'tests/system/projector.sys.test.ts',
-  'tests/system/provider-accounts.sys.test.ts',
-  'tests/system/push.sys.test.ts',
-  'tests/system/push-group.sys.test.ts',
-  'tests/system/push-kills.sys.test.ts',
-  'tests/system/recovered.sys.test.ts',
-  'tests/system/search.sys.test.ts',
-  'tests/system/second-factors.sys.test.ts',
-  'tests/system/telemetry.sys.test.ts',
-  'tests/system/webhooks.sys.test.ts',
-];
-const CLUSTER_LONG = [
-  'tests/cluster/accounts.sys.test.ts',
-  'tests/cluster/backup.sys.test.ts',
-  'tests/cluster/carriers.sys.test.ts',
-  'tests/cluster/joining.sys.test.ts',
-  'tests/cluster/media.sys.test.ts',
-  'tests/cluster/operator.sys.test.ts',
-  'tests/cluster/presence.sys.test.ts',
-  'tests/cluster/projections.sys.test.ts',
-  'tests/cluster/push.sys.test.ts',
-  'tests/cluster/roles.sys.test.ts',
-];
-
-/** Proofs of the broker that take the processor for long: what else stands beside them is tried in `npm test`. */
-const PROOFS = [
-  'broker/consensus/proof/lost-disks.test.ts',
-  'broker/consensus/proof/mutants.test.ts',
-  'broker/runtime/catching-up.test.ts',
-  'broker/runtime/cluster-comparison.test.ts',
-];
-
-const MACHINES = 'tests/cluster/machines.sys.test.ts';
-
-const BROWSER_S3 = 'tests/browser/s3.sys.test.ts';
-
-const MLS_VECTORS = 'clients/sdk/src/e2ee/vectors.test.ts';
-
-const LOGS_IN_KAFKA = 'tests/log-engines/kafka.sys.test.ts';
-
-const UWS = 'gateways/websocket/uws-socket.test.ts';
 
 /** More would take the processor from tests that promise times. */
 const SUITES_AT_ONCE = Math.min(2, availableParallelism());
