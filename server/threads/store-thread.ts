@@ -90,6 +90,8 @@ export interface StoreCalls {
   /** A gateway's end of a Link. */
   connect(port: MessagePort): Promise<void>;
   metrics(): Promise<readonly MetricSample[]>;
+  /** How many rows it has appended to conversations since it began. */
+  rows(): Promise<number>;
   /** An operator changed them. */
   configure(changed: StoreSettings): Promise<void>;
   report(): Promise<StoreReport>;
@@ -224,6 +226,10 @@ class StoreThread implements StoreCalls {
 
   metrics(): Promise<readonly MetricSample[]> {
     return Promise.resolve([...(this.#store?.metrics() ?? []), ...threadTime('store')]);
+  }
+
+  async rows(): Promise<number> {
+    return this.#started().units.reduce((sum, { effects }) => sum + effects.rows, 0);
   }
 
   /** The store reads both whenever it needs them. */

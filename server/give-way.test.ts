@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { ParleyError } from '../core/errors.ts';
+import { VirtualTime } from '../core/testing/virtual-time.ts';
+import { GiveWay } from './give-way.ts';
+
+/** A node that has had this rate of sends for a second. */
+async function node(rowsPerSecond: number, cores = 2) {
+  const time = new VirtualTime();
+  const store = { rowsPerSecond, rows: 0, isAway: false };
+  time.every(50, () => (store.rows += store.rowsPerSecond / 20));
+  const rows = (): Promise<number> =>
+    store.isAway
+      ? Promise.reject(new ParleyError('BACKEND_UNAVAILABLE', 'the store is starting'))
+      : Promise.resolve(store.rows);
+  const way = new GiveWay({ rows, cores, clock: time, timers: time });
+  await way.rest(0);
+  await time.advance(1_000);
+  /** How long the rest behind a step lasts. */
+  const restMs = async (workedMs: number): Promise<number> => {
+    const beganMs = time.monotonicMs();
+    const ended = way.rest(workedMs).then(() => time.monotonicMs() - beganMs);
+    await time.advance(31_000);
+    return ended;
+  };
+  return { time, store, way, restMs };
+}
+
+describe('work that gives way to chat', () => {
+  it('does not rest up to 2,000 sends a second and core, however long its steps take', async () => {
+    assert.equal(await (await node(4_000)).restMs(60_000), 0);
+    assert.equal(await (await node(16_000, 8)).restMs(60_000), 0);
+  });
+
+  it('has less of the time as sends rise, and never less than a fortieth', async () => {
+    assert.equal(await (await node(5_500)).restMs(100), 100);
+    assert.equal(await (await node(7_000)).restMs(100), 3_900);
+    const full = await node(100_000);
+    assert.equal(await full.restMs(100), 3_900);
+    assert.equal(full.way.restedMs, 3_900);
+  });
+
+  it('goes on after half a minute at the latest', async () => {
+    assert.equal(await (await node(10_000)).restMs(5_000), 30_000);
+  });
+
+  it('goes on at full speed as soon as the sends end', async () => {
+    const { time, store, restMs } = await node(10_000);
+    time.after(1_000, () => (store.rowsPerSecond = 0));
+    assert.equal(await restMs(100), 1_250);
+    assert.equal(await restMs(100), 0);
+  });
+
+  it('is held back neither by a store that does not answer nor beyond a stop', async () => {
+    const away = await node(10_000);
+    away.store.isAway = true;
+    assert.equal(await away.restMs(100), 0);
+    const { time, way, restMs } = await node(10_000);
+    time.after(600, () => way.stop());
+    assert.equal(await restMs(100), 750);
+  });
+});
