@@ -134,7 +134,7 @@ describe('the face of the web client', () => {
   it('the menu says in words how far a message got, and who has read it', async () => {
     await ana.page.locator('.row.mine[data-state="READ"]').last().click({ button: 'right' });
     await ana.page.getByRole('menuitem', { name: 'Read by 1' }).click();
-    const sheet = ana.page.getByRole('dialog', { name: 'Who has it' });
+    const sheet = ana.page.getByRole('dialog', { name: 'Delivery details' });
     await sheet.locator('[data-receipt]', { hasText: 'Bo Lind' }).waitFor();
     await sheet.getByText(/^Sent: Today, .*\d/).waitFor();
     await sheet.getByText(/^cnv_\w+\/[1-9]\d*$/).waitFor();

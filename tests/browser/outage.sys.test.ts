@@ -84,7 +84,7 @@ describe('outages in a browser', () => {
     await comeOnline(ana);
     await anaPage
       .locator('.failed', { hasText: 'Not sent.' })
-      .getByRole('button', { name: 'Retry' })
+      .getByRole('button', { name: 'Send again' })
       .click();
     await until(anaPage, (rows) => SETTLED.has(rows.at(-1)?.state ?? ''), { ms: 20_000 });
     await openListed(boPage, 'Ana Late');

@@ -53,7 +53,7 @@ describe('people about each other', () => {
     await bo.page.getByText('Messages between the two of you are blocked.').waitFor();
     await ana.page.locator('.composer').getByRole('button', { name: 'Unblock' }).click();
     await composer(ana.page).waitFor();
-    await bo.page.locator('.failed').getByRole('button', { name: 'Retry' }).click();
+    await bo.page.locator('.failed').getByRole('button', { name: 'Send again' }).click();
     await until(ana.page, (rows) => rows.at(-1)?.text === 'are you cross?');
   });
 

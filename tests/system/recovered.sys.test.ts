@@ -112,8 +112,9 @@ describe('a restored backup', function () {
 function texts(timeline: Timeline): string[] {
   return timeline.get().rows.flatMap((row) => {
     if (row.is !== 'message') return [];
-    const isFailed = row.state?.get().is === 'FAILED';
-    return [`${isFailed ? 'not sent: ' : ''}${row.content?.text?.body ?? ''}`];
+    const state = row.state?.get();
+    const isLost = state?.is === 'FAILED' && state.reason === 'CURSOR_TRUNCATED';
+    return [`${isLost ? 'not sent: ' : ''}${row.content?.text?.body ?? ''}`];
   });
 }
 

@@ -192,7 +192,8 @@ export class Outbox {
   takeBack(entry: Omit<OutboxEntry, 'ordinal' | 'failed'>): void {
     const { key } = entry;
     if (this.#isStopped || this.machine.size >= ENTRIES_MAX || this.machine.entry(key)) return;
-    const failed = { reason: 'COMMIT_UNKNOWN', retryable: true } as const;
+    // Its place was in an epoch that is over. It is known to stand nowhere, so this is no COMMIT_UNKNOWN.
+    const failed = { reason: 'CURSOR_TRUNCATED', retryable: true } as const;
     const ref = new SendRef(key);
     ref.held(this.#actsOn(key), failed);
     this.#refs.set(key, ref);

@@ -38,6 +38,13 @@ describe('failure of a row', () => {
     });
   });
 
+  it('what the server lost, or may have, is not called “not sent”', () => {
+    const textOf = (reason: Reason): string | undefined =>
+      failureOf({ ...ROW, pending: refIn({ is: 'FAILED', reason, retryable: true }) })?.text;
+    assert.equal(textOf('CURSOR_TRUNCATED'), 'The server lost this message.');
+    assert.equal(textOf('COMMIT_UNKNOWN'), 'It may have been sent: nobody can tell any more.');
+  });
+
   it('a message that was not sent comes before a change of it', () => {
     const pending = refIn({ is: 'FAILED', reason: 'DEADLINE', retryable: true });
     const change = refIn({ is: 'FAILED', reason: 'CANCELED', retryable: false });

@@ -33,9 +33,12 @@ export function isEditable(row: MessageRow): boolean {
 function failed(ref: MessageRef | undefined, isSend: boolean): Failure | undefined {
   const state = ref?.state.get();
   if (ref === undefined || state?.is !== 'FAILED') return undefined;
+  const known = { ref, retryable: state.retryable, isSend };
+  // These two say all: one was sent, and the other may have been.
+  if (state.reason === 'CURSOR_TRUNCATED') return { ...known, text: words.lostByServer };
+  if (state.reason === 'COMMIT_UNKNOWN') return { ...known, text: sentenceOf(state.reason) };
   const what = isSend ? words.notSent : words.notChanged;
   // The operator's own rules may say why.
   const why = state.reason === 'MESSAGE_REFUSED' ? state.metadata?.['text'] : '';
-  const text = `${what} ${why || sentenceOf(state.reason)}`;
-  return { ref, text, retryable: state.retryable, isSend };
+  return { ...known, text: `${what} ${why || sentenceOf(state.reason)}` };
 }

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import {
   type Item,
   type ItemOptions,
-  isOnDevice,
+  isWaiting,
   itemsOf,
   pendingStatesOf,
   RUN_GAP_MS,
@@ -103,13 +103,20 @@ describe('timeline items', () => {
 
   it('what is being written is not on this device yet, and a reload may lose it to the draft', () => {
     const saving = { is: 'SENDING', step: 'saving' } as const;
-    assert.equal(isOnDevice(saving), false);
-    assert.ok(isOnDevice({ is: 'SENDING', step: 'queued' }));
-    assert.ok(isOnDevice({ is: 'FAILED', reason: 'BLOCKED', retryable: false }));
+    assert.equal(isWaiting(saving), false);
+    assert.ok(isWaiting({ is: 'SENDING', step: 'queued' }));
     const own = pending('p', NOON);
     const state = { get: () => saving, subscribe: () => () => undefined };
     const rows = [message({ key: 'a', sequence: 1, state }), { ...own, state }] as Row[];
     assert.deepEqual(pendingStatesOf(rows), [state]);
+  });
+
+  it('what failed waits for no network, and stands above the unsent mark', () => {
+    const failed = { is: 'FAILED', reason: 'CURSOR_TRUNCATED', retryable: true } as const;
+    assert.equal(isWaiting(failed), false);
+    const state = { get: () => failed, subscribe: () => () => undefined };
+    const rows = [{ ...pending('p', NOON), state }, pending('q', NOON)];
+    assert.equal(shape(itemsOf(rows, options({ unsent: 1 }))), 'p^ unsent1 q$');
   });
 
   it('the unsent mark ends no run: rows keep their height when it comes and goes (S3)', () => {

@@ -47,7 +47,7 @@ export function itemsOf(rows: readonly Row[], options: ItemOptions): Item[] {
       items.push({ is: 'new', key: 'new' });
       hasNew = isMarked = true;
     }
-    if (!hasUnsent && isPending(row)) {
+    if (!hasUnsent && isPending(row) && !hasFailed(row)) {
       // This mark comes and goes. It ends no run, so that no row changes its height for it.
       items.push({ is: 'unsent', key: 'unsent', count: options.unsent });
       hasUnsent = true;
@@ -68,9 +68,13 @@ export function pendingStatesOf(rows: readonly Row[]): Store<SendState>[] {
   );
 }
 
-/** Whether a reload would find it here: what is being written is not "on this device" yet. */
-export function isOnDevice(state: SendState): boolean {
-  return !(state.is === 'SENDING' && state.step === 'saving');
+/** Whether it will go by itself, also after a reload. What is being written would not yet, and what failed never. */
+export function isWaiting(state: SendState): boolean {
+  return state.is !== 'FAILED' && !(state.is === 'SENDING' && state.step === 'saving');
+}
+
+function hasFailed(row: Row): boolean {
+  return row.is === 'message' && row.state?.get().is === 'FAILED';
 }
 
 export function isPending(row: Row): boolean {

@@ -74,7 +74,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
     row.edited && !row.deleted ? words.edited : '',
     isVanishing(row) ? words.vanishes : '',
     time,
-    state === undefined ? '' : words.states[state.is],
+    state === undefined || failure?.isSend ? '' : words.states[state.is],
     failure?.text ?? '',
   ];
   return (
@@ -278,7 +278,7 @@ function Failed({ failure }: { failure: Failure }): ReactNode {
       <span>{failure.text}</span>
       {!isReadOnly && failure.retryable && (
         <button type="button" className="link-button" onClick={() => failure.ref.retry()}>
-          {words.retry}
+          {failure.isSend ? words.sendAgain : words.retry}
         </button>
       )}
       {!isReadOnly && (

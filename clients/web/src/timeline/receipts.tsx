@@ -26,15 +26,18 @@ export function ReceiptFacts({ conversation, sequence, who }: FactsProps): React
   const state = read > 0 ? 'READ' : delivered > 0 ? 'DELIVERED' : 'STORED';
   return (
     <button type="button" role="menuitem" className="facts" data-does="who" onClick={who}>
-      {kind === 'direct' ? (
-        <span>{words.stateLines[state]}</span>
-      ) : (
-        <span>
-          {read > 0 ? <b>{words.readBy(read)}</b> : words.readByNobody}
-          {words.otherReceipts(Math.max(0, delivered - read), Math.max(0, of - delivered))}
-        </span>
-      )}
-      <Icon name="next" size={16} />
+      <Icon name="info" />
+      <span className="stack">
+        {words.whoHasIt}
+        {kind === 'direct' ? (
+          <small>{words.stateLines[state]}</small>
+        ) : (
+          <small>
+            {read > 0 ? <b>{words.readBy(read)}</b> : words.readByNobody}
+            {words.otherReceipts(Math.max(0, delivered - read), Math.max(0, of - delivered))}
+          </small>
+        )}
+      </span>
     </button>
   );
 }

@@ -1,13 +1,13 @@
 /** The unsent mark: shown once a message has stayed on this device for 1.5 s, or at once without a connection. */
 import type { Row } from '@parley/sdk';
 import { useCallback, useEffect, useMemo, useState, useSyncExternalStore } from 'react';
-import { isOnDevice, pendingStatesOf } from './items.ts';
+import { isWaiting, pendingStatesOf } from './items.ts';
 
 const AFTER_MS = 1_500;
 
-/** The number of own rows that are on this device only; 0 while the mark is not to be shown. */
+/** The number of own rows that wait on this device; 0 while the mark is not to be shown. */
 export function useUnsentMark(rows: readonly Row[], isLive: boolean): number {
-  const count = useOnDevice(rows);
+  const count = useWaiting(rows);
   const [isLate, setLate] = useState(false);
   const hasPending = count > 0;
   useEffect(() => {
@@ -19,7 +19,7 @@ export function useUnsentMark(rows: readonly Row[], isLive: boolean): number {
   return isLate || !isLive ? count : 0;
 }
 
-function useOnDevice(rows: readonly Row[]): number {
+function useWaiting(rows: readonly Row[]): number {
   const states = useMemo(() => pendingStatesOf(rows), [rows]);
   const subscribe = useCallback(
     (fn: () => void) => {
@@ -32,6 +32,6 @@ function useOnDevice(rows: readonly Row[]): number {
   );
   return useSyncExternalStore(
     subscribe,
-    () => states.filter((state) => isOnDevice(state.get())).length,
+    () => states.filter((state) => isWaiting(state.get())).length,
   );
 }

@@ -260,6 +260,7 @@ export const de: Words = {
   sendAgain: 'Noch einmal senden',
   tryAgain: 'Noch einmal versuchen',
   notSent: 'Nicht gesendet.',
+  lostByServer: 'Der Server hat diese Nachricht verloren.',
   notChanged: 'Nicht geändert.',
   copied: 'Kopiert.',
   notCopied: 'Dieser Browser lässt die Seite nicht kopieren: Markiere stattdessen den Text.',
@@ -281,7 +282,7 @@ export const de: Words = {
   otherReceipts: (delivered, waiting) =>
     (delivered > 0 ? `, ${delivered} zugestellt` : '') +
     (waiting > 0 ? `, ${waiting} steht aus` : ''),
-  whoHasIt: 'Wer sie hat',
+  whoHasIt: 'Details zur Zustellung',
   ifLate: 'Kam sie spät? Die Verwaltung findet hiermit heraus, warum:',
   sentAt: (time) => `Gesendet: ${time}`,
   waitedUntil: (written, sent) =>

@@ -240,6 +240,7 @@ export const enChat = {
   sendAgain: 'Send again',
   tryAgain: 'Try again',
   notSent: 'Not sent.',
+  lostByServer: 'The server lost this message.',
   notChanged: 'Not changed.',
   copied: 'Copied.',
   notCopied: 'This browser does not let the page copy: select the text instead.',
@@ -258,7 +259,7 @@ export const enChat = {
   otherReceipts: (delivered: number, waiting: number) =>
     (delivered > 0 ? `, delivered to ${delivered}` : '') +
     (waiting > 0 ? `, waiting for ${waiting}` : ''),
-  whoHasIt: 'Who has it',
+  whoHasIt: 'Delivery details',
   ifLate: 'Was it late? An admin finds out why by this:',
   sentAt: (time: string) => `Sent: ${time}`,
   waitedUntil: (written: string, sent: string) =>
