@@ -86,13 +86,18 @@ function nodeService(parts: ServiceParts): Service {
     },
     start: async () => {
       const { url, webSocketUrl, grpc } = await node.start();
-      const { host, dataDir } = parts.config;
+      const { host, dataDir, publicUrl } = parts.config;
       if (webSocketUrl === '')
         return `Parley is ready: open ${url}/readyz  (holds conversations and serves no people; data ${dataDir})`;
-      return `Parley is ready: open ${url}  (WebSocket ${webSocketUrl}, gRPC ${grpc}, data ${dataDir})${forOthers(host, url)}`;
+      return `Parley is ready: open ${url}  (WebSocket ${webSocketUrl}, gRPC ${grpc}, data ${dataDir})${forPeople(publicUrl)}${forOthers(host, url)}`;
     },
     stop: () => node.stop(),
   };
+}
+
+/** A line below the ready line, which names what is listened on and is read by programs; '' = there is no public URL. */
+export function forPeople(publicUrl: string): string {
+  return publicUrl === '' ? '' : `\nPeople open ${publicUrl}  (PARLEY_PUBLIC_URL)`;
 }
 
 /** Where other devices reach a server that listens on all addresses; '' = it does not, or there is no network. */

@@ -16,7 +16,7 @@ import { takeDataDirectory, processUsing, type DataDirectory } from '../data-dir
 import { EmbeddedPostgres, postgresUrlOf } from '../embedded-postgres.ts';
 import { isAlive, waitUntil } from '../postmaster.ts';
 import { REAL_RANDOM } from '../real-time.ts';
-import { runService, type Service, type ServiceParts } from '../run.ts';
+import { forPeople, runService, type Service, type ServiceParts } from '../run.ts';
 import { reachable } from '../web-socket-url.ts';
 import { FrontDoor } from './front-door.ts';
 import { LOOPBACK, nodePorts, type NodePorts } from './node-ports.ts';
@@ -143,7 +143,7 @@ class LocalCluster implements Service {
         'BACKEND_UNAVAILABLE',
         `no node could start; ${join(dataDir, 'node-1.log')} says why`,
       );
-    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)`;
+    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${forPeople(config.publicUrl)}`;
   }
 
   /** In order: no new connections, then the nodes, then the database that they use. Idempotent. */

@@ -18,6 +18,7 @@ import type { HoldStore } from './hold-store.ts';
 import { PrivacyActs } from './privacy-acts.ts';
 import type { ReportAct, ReportRow } from './report-store.ts';
 import type { Mailer } from './sign-in/email.ts';
+import { signupLink } from './sign-in/pages.ts';
 import { SignInOffice } from './sign-in/sign-in-office.ts';
 import { sessionIdOf, userIdOf } from './new-ids.ts';
 import { newPassword } from './new-password.ts';
@@ -233,9 +234,11 @@ export class Administration {
 
   async createInvite(
     uses: number,
-  ): Promise<{ readonly code: string; readonly invite: InviteRecord }> {
-    const code = await newSignupCode(this.#parts.stores.accounts, this.#parts.clock, uses);
-    return { code, invite: await this.#invite(inviteIdOf(code)) };
+  ): Promise<{ readonly code: string; readonly url: string; readonly invite: InviteRecord }> {
+    const { stores, clock, publicUrl } = this.#parts;
+    const code = await newSignupCode(stores.accounts, clock, uses);
+    const url = publicUrl === '' ? '' : signupLink(code, publicUrl);
+    return { code, url, invite: await this.#invite(inviteIdOf(code)) };
   }
 
   listInvites(request: PageRequest): Promise<Listed<InviteRecord>> {

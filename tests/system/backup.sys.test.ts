@@ -94,7 +94,7 @@ describe('backups of a running server', () => {
   it('a test restores it and finds what the server has', async () => {
     const { code, said } = await kit.run(['backup', 'test', kit.place]);
     assert.equal(code, 0, said);
-    assert.match(said, /whole on .*: 1 conversation, 1 compared/);
+    assert.match(said, /passed on .*: 1 conversation, 1 compared/);
     assert.deepEqual(readdirSync(join(server.dataDir, 'backup')), ['lock']);
   });
 
@@ -168,7 +168,7 @@ describe('backups of a running server', () => {
     await until(async () => (await metric('parley_backup_age_seconds')) < 60, 'one', 100_000);
     assert.equal(await metric('parley_backup_failed'), 0);
     const list = async (): Promise<string> => (await kit.run(['backup', 'list'], settings)).out;
-    await until(async () => /whole on/.test(await list()), 'a test', 150_000);
+    await until(async () => /passed on/.test(await list()), 'a test', 150_000);
     writeFileSync(join(server.root, 'own', 'backups.json'), '{}');
     await until(async () => (await metric('parley_backup_failed')) === 1, 'a failure', 100_000);
     const { code, out } = await kit.run(['doctor'], settings);

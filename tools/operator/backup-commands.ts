@@ -215,7 +215,7 @@ function testInWords(tested: Plain<pb.BackupTest> | undefined): string {
   if (tested === undefined) return 'not tested';
   const { fault, timeMs, conversations, compared } = tested;
   if (fault !== '') return `FAILED on ${momentOf(timeMs)}: ${fault}`;
-  return `whole on ${momentOf(timeMs)}: ${counted(conversations, 'conversation')}, ${compared} compared`;
+  return `passed on ${momentOf(timeMs)}: ${counted(conversations, 'conversation')}, ${compared} compared`;
 }
 
 /** `--at` takes it back as it stands here. */

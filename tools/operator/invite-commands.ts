@@ -1,8 +1,9 @@
 /** `parley invite …`: codes for PARLEY_SIGNUP=invite. */
 import { Command } from 'commander';
+import { signupLink } from '../../services/identity/sign-in/pages.ts';
 import { ask, listAll, listCommand, tell, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
-import { dayOf, out, say, table } from './output.ts';
+import { counted, dayOf, out, say, table } from './output.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 
@@ -17,16 +18,25 @@ export function inviteCommand(): Command {
 
 function create(): Command {
   const command = new Command('create')
-    .description('make a code that admits new accounts; it is shown this once')
+    .description('make a code and a link that admit new accounts; they are shown this once')
     .option('--uses <count>', 'accounts it admits', '1');
   return withJson(command).action(async (options: JsonOption & { uses: string }) => {
     const uses = Number(options.uses);
     // What no field of the contract can hold is as wrong as 0, and the server says what is right.
     const sent = Number.isInteger(uses) && Math.abs(uses) <= INT32_MAX ? uses : 0;
-    const answer = await ask(command, (admin) => admin.createInvite({ uses: sent }));
-    tell(options, answer, () => {
-      out(answer.code);
-      say(`This code admits ${options.uses} new account(s).`);
+    await ask(command, async (admin) => {
+      const answer = await admin.createInvite({ uses: sent });
+      // Scripts read the code alone from standard output.
+      tell(options, answer, () => out(answer.code));
+      if (options.json === true) return;
+      say(`This code admits ${counted(uses, 'new account')}.`);
+      if (answer.url !== '') return say(`Its link: ${answer.url}`);
+      const { url } = await admin.getStatus({});
+      say(
+        url === ''
+          ? `Its link is the address that people open, with /?invite=${answer.code} behind it.`
+          : `Its link: ${signupLink(answer.code, url)}\nIf people open another address, put that in, or name it by PARLEY_PUBLIC_URL.`,
+      );
     });
   });
 }

@@ -30,3 +30,8 @@ export function pageOf(returnUrl: string, { publicUrl, allowedOrigins }: Pages):
 function badPage(message: string): ParleyError {
   return new ParleyError('BAD_FIELD', message, { field: 'returnUrl' });
 }
+
+/** The page that makes an account with this sign-up code. `site`: the address that people open. */
+export function signupLink(code: string, site: string): string {
+  return new URL(`/?invite=${encodeURIComponent(code)}`, site).href;
+}

@@ -7,6 +7,7 @@ import type { AccountStore } from '../ports.ts';
 import { checkEmail, type Mailer } from './email.ts';
 import { textsIn } from './email-texts.ts';
 import type { FactorKind, FactorStore } from './factor-store.ts';
+import { signupLink } from './pages.ts';
 import type { SignInStore } from './sign-in-store.ts';
 
 interface SignInOfficeParts {
@@ -78,7 +79,7 @@ export class SignInOffice {
     for (const email of addresses) {
       const { accounts, clock } = this.#parts;
       const code = await newSignupCode(accounts, clock, 1);
-      const url = new URL(`/?invite=${encodeURIComponent(code)}`, publicUrl).href;
+      const url = signupLink(code, publicUrl);
       const trouble = await mailer
         .send({ to: email, ...textsIn(language).invitation(url, host) })
         .then(
