@@ -24,6 +24,12 @@ type Step = 'page' | 'person';
 /** Of one request. A sign-in takes a few, and clients wait for 15 s. */
 const REQUEST_S = 4;
 const SCOPE = 'openid profile email';
+/** Printable ASCII (RFC 6749 §A.11), and not so much that a proxy before the provider would refuse it. */
+const CODE = /^[ -~]{1,4096}$/;
+/** Parts of answers to flows that were not asked for. */
+const OTHER_FLOWS = ['response', 'id_token', 'token'];
+/** What providers say of a code that they did not make, or that is used up (RFC 6749 §5.2). */
+const BAD_CODE: ReadonlySet<string> = new Set(['invalid_grant', 'invalid_request']);
 
 export class OpenIdProvider implements Provider {
   readonly #settings: OpenIdSettings;
@@ -67,7 +73,10 @@ export class OpenIdProvider implements Provider {
     return this.#asked('person', async () => {
       // Another node may have begun this sign-in.
       const configuration = this.#known ?? (await this.#described());
-      const tokens = await client.authorizationCodeGrant(configuration, new URL(returnedUrl), {
+      const returned = new URL(returnedUrl);
+      const flaw = flawOf(returned.searchParams, secrets.state, configuration.serverMetadata());
+      if (flaw !== undefined) throw this.#noAnswer(flaw);
+      const tokens = await client.authorizationCodeGrant(configuration, returned, {
         pkceCodeVerifier: secrets.verifier,
         expectedState: secrets.state,
         expectedNonce: secrets.nonce,
@@ -119,15 +128,9 @@ export class OpenIdProvider implements Provider {
         { provider: thrown.error },
         { cause: thrown },
       );
-    const isOver = thrown instanceof client.ResponseBodyError && thrown.error === 'invalid_grant';
-    if (isOver)
-      return new ParleyError(
-        'STEP_EXPIRED',
-        'the provider’s answer is over: begin the sign-in anew',
-        {},
-        { cause: thrown },
-      );
     const cause = causesOf(thrown);
+    if (thrown instanceof client.ResponseBodyError && BAD_CODE.has(thrown.error))
+      return this.#noAnswer(cause);
     this.#failed = { step, cause, timeMs: this.#clock.nowMs() };
     this.#log.warn('the provider of sign-ins (PARLEY_OIDC_ISSUER) cannot be used', { cause });
     return new ParleyError(
@@ -137,6 +140,35 @@ export class OpenIdProvider implements Provider {
       { cause: toParleyError(thrown), retryAfterMs: 5_000 },
     );
   }
+
+  /** Anybody can come back with any text, so this is no failure of the provider. */
+  #noAnswer(cause: string): ParleyError {
+    this.#log.info('somebody came back from the provider of sign-ins without a good answer', {
+      cause,
+    });
+    return new ParleyError(
+      'STEP_EXPIRED',
+      'the provider’s answer is over, or belongs to another sign-in: begin anew',
+    );
+  }
+}
+
+/**
+ * Why this is no answer to the sign-in; undefined = it may be one. The library checks as much, but refuses with the
+ * same error as when the provider itself talks nonsense.
+ */
+function flawOf(
+  answer: URLSearchParams,
+  state: string,
+  server: client.ServerMetadata,
+): string | undefined {
+  const names = [...answer.keys()];
+  if (new Set(names).size < names.length) return 'a parameter is there twice';
+  if (OTHER_FLOWS.some((name) => answer.has(name))) return 'it is of another flow';
+  if (answer.get('state') !== state) return 'its state is not that of this sign-in';
+  const isNamed = answer.has('iss') || server.authorization_response_iss_parameter_supported;
+  if (isNamed && answer.get('iss') !== server.issuer) return 'it does not name the issuer';
+  return answer.get('error') || CODE.test(answer.get('code') ?? '') ? undefined : 'it has no code';
 }
 
 /** In the header, as the standard has it (OpenID Connect Core §9), unless the provider takes it in the body alone. */
