@@ -10,6 +10,7 @@ import type { Clock } from '../core/clock.ts';
 import { ParleyError, toParleyError } from '../core/errors.ts';
 import { SILENT, type Logger } from '../core/observe.ts';
 import { Tasks } from '../core/tasks.ts';
+import type { Stores } from '../gateways/stores.ts';
 import type { AuditWriter } from '../services/audit/audit-writer.ts';
 import type { AuditStore } from '../services/audit/contract.ts';
 import { ArgonPasswords } from '../services/identity/adapters/argon-passwords.ts';
@@ -30,6 +31,7 @@ import type { Config } from './config-table.ts';
 import { takeDataDirectory } from './data-directory.ts';
 import { EmbeddedPostgres, runningPostgres, type PostgresConnection } from './embedded-postgres.ts';
 import { secretWrap, type SecretWrap } from './key-wrap.ts';
+import { ProviderGroups } from './provider-groups.ts';
 import { REAL_CLOCK, REAL_RANDOM } from './real-time.ts';
 import { mailerOf, providerOf } from './sign-in-parts.ts';
 
@@ -43,6 +45,8 @@ export interface AccountsOptions {
   readonly onRevoked?: (revocations: readonly Revocation[]) => void;
   /** Has the conversations' log take a contact over. */
   readonly tellLog: (contact: ContactChange) => Promise<void>;
+  /** The conversations' log, for groups that follow a provider's; undefined = it cannot be asked yet. */
+  readonly chats: () => Stores | undefined;
   /** Whether every node that uses the accounts reads names that are sealed. */
   readonly areNodesUpgraded: () => Promise<boolean>;
 }
@@ -78,11 +82,12 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
   const stopping = new AbortController();
   const tasks = new Tasks({ max: 1, log });
   const mails = new Tasks({ max: MAILS_MAX, log });
+  const groups = new ProviderGroups(options);
   const stop = async (postgresDeadlineMs?: number): Promise<void> => {
     clearInterval(maintenance);
     stopping.abort();
     await Promise.race([mails.stop(), sleep(MAILS_STOP_MS, undefined, { ref: false })]);
-    await tasks.stop();
+    await Promise.all([tasks.stop(), groups.stop()]);
     await passwords?.stop();
     await options.audit.stop();
     await stores?.stop();
@@ -107,6 +112,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     const identity = await Identity.open({
       ...{ ...options, stores, passwords, settings, mailer, provider },
       background: (name, work) => mails.run(name, work),
+      followGroups: (userId, named) => groups.follow(userId, named),
     });
     const tidyUp = async (): Promise<void> => {
       await identity.maintain();

@@ -94,6 +94,13 @@ export class BrokerReader {
     return [...rawIdsIn(open), ...rawIdsIn(left)];
   }
 
+  /** Whether the user is in it now. */
+  async isMember(conversation: Uint8Array, userId: string): Promise<boolean> {
+    const ask = this.#asker('Link.Members', link.MembersQuerySchema, link.MembersAnswerSchema);
+    const conversationId = encodeId('cnv', conversation);
+    return (await ask(conversation, { conversationId, userIds: [userId] })).members.length > 0;
+  }
+
   /** Present ones. */
   async membersOf(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
     const ask = this.#asker(

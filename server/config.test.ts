@@ -161,6 +161,11 @@ describe('configuration', () => {
       PARLEY_OIDC_LINK: 'username',
     };
     assert.match(problemsOf({ env: byName }).join(), /anybody could make the account/);
+    for (const pair of ['crew', 'crew=Crew', '=cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt'])
+      assert.match(
+        problemsOf({ env: { PARLEY_OIDC_CHAT_GROUPS: pair } }).join(),
+        /is not a list of pairs like crew=cnv_/,
+      );
     assert.equal(load({ env: { ...byName, PARLEY_PASSWORDS: 'off' } }).config.signup, 'open');
     assert.match(
       problemsOf({ env: { PARLEY_NODE_TLS_CA_FILE: 'ca.pem' } }).join(),

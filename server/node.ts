@@ -231,6 +231,7 @@ export class ParleyNode {
       clock: REAL_CLOCK,
       onRevoked: (revocations) => this.#accountNews.ended(revocations),
       tellLog: (contact) => this.#accountNews.tellLog(contact),
+      chats: () => this.#grpc?.stores,
       areNodesUpgraded: () => this.#operated.allKnow(FEATURE_LEVEL.people),
     });
     this.#accounts = accounts;

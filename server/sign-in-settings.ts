@@ -1,4 +1,5 @@
 /** A part of the table of configuration (config-table.ts): how people sign in. */
+import { decodeId, encodeId } from '../core/ids.ts';
 import { choice, integer, text, type EntryOf } from './config-entry.ts';
 import type { SignupMode } from '../services/identity/contract.ts';
 import type { Secret } from './secret.ts';
@@ -13,6 +14,7 @@ export interface SignInConfig {
   readonly oidcGroupsClaim: string;
   readonly oidcRequiredGroup: string;
   readonly oidcAdminGroup: string;
+  readonly oidcChatGroups: readonly string[];
   readonly secondFactor: 'optional' | 'required';
   readonly smtpUrl: Secret;
   readonly mailFrom: string;
@@ -21,6 +23,8 @@ export interface SignInConfig {
 }
 
 const ONE_LINE = /^[^\p{Cc}]{0,200}$/u;
+/** Each sign-in at the provider asks every one of them. */
+const CHAT_GROUPS_MAX = 200;
 
 export const SIGN_IN_SETTINGS: {
   readonly [N in keyof SignInConfig]: EntryOf<SignInConfig[N]>;
@@ -72,6 +76,14 @@ export const SIGN_IN_SETTINGS: {
     'group',
     'Members of this group of the provider [operate the server](AUDIT.md): each sign-in there gives them the role `admin`, or takes it from others. Empty: roles are given by `parley user role` alone.',
   ),
+  oidcChatGroups: {
+    type: 'list',
+    default: [],
+    unit: 'pairs like crew=cnv_…',
+    pattern: { test: (pair) => chatGroupIn(pair) !== undefined },
+    reloadable: true,
+    doc: 'Groups of the provider, each with the id of a group here that [follows it](SIGN-IN.md#groups-that-follow-the-provider): `crew=cnv_…,office=cnv_…`. Each sign-in there adds the person to these groups, or removes them. `parley group list` shows the ids.',
+  },
   secondFactor: choice(
     ['optional', 'required'],
     'Whether everybody who signs in by a password needs a second factor, an authenticator app or a passkey ([more](SIGN-IN.md#second-factors)). `required`: who has none sets one up at the next sign-in. The provider of a company asks for its own.',
@@ -106,6 +118,17 @@ export const SIGN_IN_SETTINGS: {
   ),
 };
 
+/** One pair of PARLEY_OIDC_CHAT_GROUPS; undefined = the text is none. The provider's name may hold `=` itself. */
+export function chatGroupIn(
+  pair: string,
+): { readonly group: string; readonly conversationId: string } | undefined {
+  const at = pair.lastIndexOf('=');
+  const group = pair.slice(0, Math.max(0, at)).trim();
+  const raw = decodeId('cnv', pair.slice(at + 1).trim());
+  if (group === '' || raw === undefined) return undefined;
+  return { group, conversationId: encodeId('cnv', raw) };
+}
+
 /** Rules between these settings. */
 export function signInProblems(
   config: SignInConfig & { readonly publicUrl: string; readonly signup: SignupMode },
@@ -122,6 +145,12 @@ export function signInProblems(
     problems.push(
       'with PARLEY_OIDC_LINK=username and PARLEY_SIGNUP=open anybody could make the account that somebody of the provider gets later, and keep its password: set PARLEY_PASSWORDS=off, or PARLEY_SIGNUP to invite or closed',
     );
+  if (config.oidcChatGroups.length > 0 && config.oidcGroupsClaim === '')
+    problems.push(
+      'PARLEY_OIDC_CHAT_GROUPS would remove everybody while no groups are read: set PARLEY_OIDC_GROUPS_CLAIM',
+    );
+  if (config.oidcChatGroups.length > CHAT_GROUPS_MAX)
+    problems.push(`PARLEY_OIDC_CHAT_GROUPS has more than ${CHAT_GROUPS_MAX} pairs`);
   const sendsMails = !config.smtpUrl.isEmpty();
   if (sendsMails && (config.mailFrom === '' || config.publicUrl === ''))
     problems.push(

@@ -64,7 +64,7 @@ import { Reports } from './reports.ts';
 import { ServiceTokens } from './service-tokens.ts';
 import { Sessions, type SessionLimits } from './sessions.ts';
 import type { Mailer } from './sign-in/email.ts';
-import type { Provider } from './sign-in/provider.ts';
+import type { FollowGroups, Provider } from './sign-in/provider.ts';
 import { SignIn, type SignInRules } from './sign-in/sign-in.ts';
 import { signInTools, type SignInTools } from './sign-in/sign-in-tools.ts';
 import { openKeys, verificationKeysOf } from './signing-keys.ts';
@@ -88,6 +88,7 @@ interface IdentityParts {
   readonly audit: Pick<AuditLog, 'note'>;
   /** Where people sign in with accounts from elsewhere. */
   readonly provider?: Provider | undefined;
+  readonly followGroups?: FollowGroups | undefined;
   readonly mailer?: Mailer | undefined;
   /** Runs what nobody waits for, and reports its failure. */
   readonly background: (name: string, work: () => Promise<void>) => void;
@@ -181,6 +182,7 @@ export class Identity implements IdentityService {
       acts: this.#acts,
       stores,
       provider: parts.provider,
+      followGroups: parts.followGroups,
       rules: settings,
     });
     this.#guests = new Guests({

@@ -56,7 +56,7 @@ export async function markUnread(caller: Caller, id: string): Promise<void> {
 }
 
 /** `to`: the verb and the address, as in `POST http://…`. */
-async function call(to: string, body: unknown, token?: string): Promise<unknown> {
+export async function call(to: string, body: unknown, token?: string): Promise<unknown> {
   const [method = '', url = ''] = to.split(' ');
   const response = await fetch(url, {
     method,

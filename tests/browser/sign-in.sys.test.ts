@@ -1,15 +1,19 @@
 /** Ways in beside a user name and a password, with a real provider and a real mail server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { type Auth, createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { until } from '../system/life-kit.ts';
+import { call, type Caller, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
 import { Inbox } from './inbox.ts';
-import { openSignUp, PASSWORD, ready, WAIT_MS } from './person.ts';
+import { closeDevice, openDevice, openSignUp, PASSWORD, ready, signUp, WAIT_MS } from './person.ts';
 import { CompanyProvider, signInThere } from './provider.ts';
 import { RunningServer } from './running-server.ts';
 
@@ -17,6 +21,12 @@ const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const BO = 'bo@harbour.example';
 const CODE = /^ {4}(\d{6})\r?$/m;
 const NEW_PASSWORD = 'eight long ropes';
+const NO_GROUP = 'cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt';
+
+interface Said {
+  readonly stdout: string;
+  readonly stderr: string;
+}
 
 describe('signing in', () => {
   const provider = new CompanyProvider();
@@ -39,8 +49,10 @@ describe('signing in', () => {
   const press = (page: Page, name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).click();
   const toProvider = (page: Page): Promise<void> => press(page, 'Sign in with Harbour & Sons');
-  const parley = (...args: string[]): Promise<{ readonly stderr: string }> =>
-    promisify(execFile)(process.execPath, [PARLEY, '--data-dir', server.dataDir, ...args]);
+  const parley = (...args: string[]): Promise<Said> => parleyAt(server, args);
+  /** It ends with 1 for whatever it finds, such as a slow disk. */
+  const doctor = async (): Promise<string> =>
+    (await parley('doctor', '--json').catch((failed: Said) => failed)).stdout;
 
   before(async () => {
     await Promise.all([provider.start(), inbox.start()]);
@@ -167,7 +179,7 @@ describe('signing in', () => {
       stderr: /Sent to cy@harbour\.example\.\nNot sent to nobody@harbour\.example: /,
     });
     const link = await inbox.next(cy, /(http:\S+invite=\S+)/);
-    const signUp = async (username: string): Promise<Page> => {
+    const invited = async (username: string): Promise<Page> => {
       const page = await newPage(link);
       await page.getByLabel('E-mail address').fill(cy);
       await page.getByLabel('Username').fill(username);
@@ -177,12 +189,43 @@ describe('signing in', () => {
       await press(page, 'Continue');
       return page;
     };
-    await ready(await signUp('cyd'));
-    await (await signUp('cyd2')).getByText('or was used by others').waitFor();
+    await ready(await invited('cyd'));
+    await (await invited('cyd2')).getByText('or was used by others').waitFor();
     await parley('settings', 'unset', 'PARLEY_SIGNUP');
   });
 
-  it('the provider being away locks nobody out who is in', async () => {
+  it('the server and a new invitation name the address that people open', async () => {
+    assert.ok(server.log.includes(`\nPeople open ${address}  (`));
+    const { stdout, stderr } = await parley('invite', 'create');
+    assert.ok(stderr.includes(`Its link: ${address}/?invite=${stdout.trim()}\n`), stderr);
+  });
+
+  it('who comes back with nonsense is told to begin anew, and the doctor finds nothing in that', async () => {
+    const auth = newAuth(server);
+    const iss = `iss=${provider.issuer}`;
+    for (const query of [
+      '',
+      `code=c&state=other&${iss}`,
+      'code=c&STATE',
+      'code=c&STATE&iss=https://login.example.org',
+      `STATE&${iss}`,
+      `code=c&code=d&STATE&${iss}`,
+      `code=c&STATE&${iss}&id_token=t`,
+      `code=%00&STATE&${iss}`,
+      `code=c&STATE&${iss}`,
+    ]) {
+      const { url, ticket } = await auth.beginProvider(`${address}/sign-in`);
+      const state = `state=${new URL(url).searchParams.get('state')}`;
+      const returnedUrl = `${address}/sign-in?${query.replace('STATE', state)}`;
+      const refused = { reason: 'STEP_EXPIRED' };
+      await assert.rejects(auth.continueSignIn({ ticket, returnedUrl }), refused, query);
+    }
+    const found = await doctor();
+    assert.match(found, /^\[/);
+    assert.doesNotMatch(found, /provider/);
+  });
+
+  it('the provider being away locks nobody out who is in, and the doctor names it', async () => {
     const page = await newPage();
     await toProvider(page);
     await signInThere(page, 'ada.l');
@@ -193,8 +236,124 @@ describe('signing in', () => {
     const stranger = await newPage();
     await toProvider(stranger);
     await stranger.getByText('cannot be reached').waitFor();
+    assert.match(await doctor(), /could not use the provider of sign-ins/);
   });
 });
+
+describe('groups that follow the provider', () => {
+  const provider = new CompanyProvider();
+  let server: RunningServer;
+  let browser: Browser;
+  let owner: Caller;
+  let ada = '';
+  const groups = { deck: '', galley: '', full: '', sealed: '', unmapped: '' };
+
+  const ask = (to: string, body?: unknown): Promise<unknown> =>
+    call(to.replace(' ', ` ${server.url}/v1/conversations`), body, owner.token);
+  const make = async (more: object): Promise<string> =>
+    ((await ask('POST ', { requestId: randomUUID(), ...more })) as { conversationId: string })
+      .conversationId;
+
+  async function signInWith(named: readonly string[]): Promise<void> {
+    provider.people.set('ada', { name: 'Ada Lund', groups: named });
+    const auth = newAuth(server);
+    const back = `http://localhost:${new URL(server.url).port}/sign-in`;
+    const { url, ticket } = await auth.beginProvider(back);
+    const page = await browser.newPage({ javaScriptEnabled: false });
+    page.setDefaultTimeout(WAIT_MS);
+    await page.goto(url);
+    await signInThere(page, 'ada');
+    await page.waitForURL(`${back}?**`);
+    ada = (await auth.continueSignIn({ ticket, returnedUrl: page.url() })).userId;
+    await page.close();
+  }
+
+  /** What the audit log has of her groups, sorted, once it is so much. */
+  async function noted(count: number): Promise<readonly string[]> {
+    const names = new Map(Object.entries(groups).map(([name, id]) => [id, name]));
+    const args = ['audit', 'list', '--about', ada, '--act', 'user.group', '--json'];
+    let entries: readonly { act: string; outcome: string }[] = [];
+    const isAll = async (): Promise<boolean> => {
+      entries = JSON.parse((await parleyAt(server, args)).stdout) as typeof entries;
+      return entries.length >= count;
+    };
+    await until(isAll, 'the entries of the audit log', WAIT_MS);
+    const nameIn = (entry: object): string =>
+      names.get(/cnv_\w+/.exec(JSON.stringify(entry))?.[0] ?? '') ?? 'unknown';
+    return entries.map((entry) => `${nameIn(entry)} ${entry.act} ${entry.outcome}`).toSorted();
+  }
+
+  async function hers(): Promise<readonly string[]> {
+    const found: string[] = [];
+    for (const [name, id] of Object.entries(groups))
+      if (JSON.stringify(await ask(`GET /${id}/members`)).includes(ada)) found.push(name);
+    return found;
+  }
+
+  before(async () => {
+    await provider.start();
+    const more = { PARLEY_ENCRYPTION: 'on', PARLEY_GROUP_MEMBERS_MAX: '2' };
+    server = new RunningServer({ ...provider.settings, ...more });
+    await server.start();
+    browser = await openBrowser();
+    // Who makes an encrypted group needs keys, which the web client makes.
+    const device = await openDevice(browser, () => server.url);
+    await signUp(device, 'olga');
+    owner = await logIn(server.url, 'olga');
+    const isMade = async (): Promise<boolean> =>
+      (groups.sealed = await make({ encryption: 'mls' }).catch(() => '')) !== '';
+    await until(isMade, 'an encrypted group', WAIT_MS);
+    await closeDevice(device);
+    const { userId } = await newAuth(server).signUp({ username: 'dan', password: PASSWORD });
+    groups.full = await make({ name: 'Full', members: [userId] });
+    for (const name of ['deck', 'galley', 'unmapped'] as const) groups[name] = await make({ name });
+    const { deck, galley, full, sealed } = groups;
+    const pairs = `deck=${deck}, night watch = ${deck},cn=galley=${galley},new=${full},new=${sealed},new=${NO_GROUP}`;
+    await parleyAt(server, ['settings', 'set', `PARLEY_OIDC_CHAT_GROUPS=${pairs}`]);
+  });
+
+  after(async () => {
+    await browser?.close();
+    await server?.stop();
+    await provider.stop();
+  });
+
+  const FIRST = [
+    'deck user.group.added done',
+    'full user.group.added GROUP_FULL',
+    'galley user.group.added done',
+    'sealed user.group.added ENCRYPTION_MISMATCH',
+    'unknown user.group.added CONVERSATION_UNKNOWN',
+  ];
+
+  it('a sign-in adds to them, and one that is full, encrypted or unknown is named and holds nobody up', async () => {
+    await signInWith(['deck', 'cn=galley', 'new', 'unmapped']);
+    assert.deepEqual(await noted(FIRST.length), FIRST);
+    assert.deepEqual(await hers(), ['deck', 'galley']);
+    assert.match(
+      server.log,
+      new RegExp(`${groups.full}.*GROUP_FULL.*does not follow the provider`),
+    );
+  });
+
+  it('the next one removes from those that were lost, and leaves all others alone', async () => {
+    await ask(`POST /${groups.unmapped}/members`, { userIds: [ada] });
+    await signInWith(['night watch']);
+    const all = [...FIRST, 'galley user.group.removed done'].toSorted();
+    assert.deepEqual(await noted(all.length), all);
+    assert.deepEqual(await hers(), ['deck', 'unmapped']);
+  });
+});
+
+function parleyAt({ dataDir }: RunningServer, args: readonly string[]): Promise<Said> {
+  return promisify(execFile)(process.execPath, [PARLEY, '--data-dir', dataDir, ...args]);
+}
+
+/** As an application without a browser has it. It keeps no session. */
+function newAuth({ url }: RunningServer): Auth {
+  const sessions = { load: async () => undefined, save: async () => undefined };
+  return createAuth({ url, sessions, device: { name: 'a script' } });
+}
 
 /** Chromium's own, which always says yes. */
 async function addAuthenticator(page: Page): Promise<void> {

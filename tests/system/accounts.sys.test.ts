@@ -46,6 +46,7 @@ describe('the accounts part and the operator’s commands', function () {
       log: SILENT,
       audit: new AuditWriter({ clock: REAL_CLOCK, timers: REAL_TIMERS, log: SILENT }),
       tellLog: () => Promise.resolve(),
+      chats: () => undefined,
       areNodesUpgraded: () => Promise.resolve(true),
     });
 

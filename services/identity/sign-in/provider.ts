@@ -1,4 +1,5 @@
 /** The sign-in of a company or another provider, as this server needs it. */
+import type { UserId } from '../../../core/ids.ts';
 import type { ProviderSecrets } from './steps.ts';
 
 /** What the provider says of who signed in there. A field that it leaves out is ''. */
@@ -19,9 +20,15 @@ export interface ProviderFailure {
   readonly cause: string;
 }
 
+/** Makes the groups of somebody who has signed in follow those at the provider. Ends within seconds, and never rejects. */
+export type FollowGroups = (userId: UserId, groups: readonly string[]) => Promise<void>;
+
 export interface Provider {
   /** The page to open. BACKEND_UNAVAILABLE: the provider is away. */
   page(returnUrl: string, secrets: ProviderSecrets): Promise<string>;
-  /** `returnedUrl`: where the provider sent the person, with its answer. NOT_ADMITTED: it let nobody in. */
+  /**
+   * `returnedUrl`: where the provider sent the person, with its answer. NOT_ADMITTED: it let nobody in.
+   * STEP_EXPIRED: that is no answer to this sign-in, or one that is over.
+   */
   person(returnedUrl: string, secrets: ProviderSecrets): Promise<ProviderPerson>;
 }

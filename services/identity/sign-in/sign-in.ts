@@ -25,7 +25,7 @@ import type { NewcomerRules } from './newcomers.ts';
 import { OwnEmail, type SetEmailRequest } from './own-email.ts';
 import { pageOf, type Pages } from './pages.ts';
 import { ProviderAccounts, type ProviderRules } from './provider-accounts.ts';
-import type { Provider } from './provider.ts';
+import type { FollowGroups, Provider } from './provider.ts';
 import type { SignInTools } from './sign-in-tools.ts';
 import type { FactorStep, NewcomerStep, PasskeyStep, ProviderStep } from './steps.ts';
 import type { AddFactorRequest, FactorRules, NewFactor } from './second-factors.ts';
@@ -41,6 +41,7 @@ interface SignInParts extends SignInTools {
   readonly stores: IdentityStores;
   /** Undefined = the operator named none. */
   readonly provider: Provider | undefined;
+  readonly followGroups?: FollowGroups | undefined;
   readonly rules: SignInRules;
 }
 
@@ -145,7 +146,10 @@ export class SignIn implements SignInService {
     returned.search = queryOf(request.returnedUrl);
     const person = await this.#provider().person(returned.href, step.secrets);
     const row = await this.#providerAccounts.accountOf(person, request.inviteCode);
-    return accounts.signInTo(row, request.device);
+    // First, since it refuses an account that is suspended, which is to join nothing.
+    const signedIn = await accounts.signInTo(row, request.device);
+    await this.#parts.followGroups?.(row.userId, person.groups);
+    return signedIn;
   }
 
   async #newcomer(
