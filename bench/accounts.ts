@@ -21,6 +21,14 @@ export interface Called {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
+interface Page {
+  readonly head?: number;
+  readonly messages?: readonly {
+    readonly sequence: number;
+    readonly content?: { readonly message?: { readonly text?: { readonly body: string } } };
+  }[];
+}
+
 export function call(
   base: string,
   method: string,
@@ -118,6 +126,20 @@ export async function makeGroup(base: string, members: readonly Account[]): Prom
       userIds: ids.slice(at, at + ADDED_AT_ONCE),
     });
   return conversationId;
+}
+
+/** The texts of a conversation's whole history, oldest first. */
+export async function textsIn(base: string, reader: Account, of: string): Promise<string[]> {
+  const texts: string[] = [];
+  for (let after = 0; ; ) {
+    const path = `/v1/conversations/${of}/messages?limit=200&after=${after}`;
+    const { status, body } = await call(base, 'GET', path, { token: reader.accessToken });
+    if (status !== 200) throw new TypeError(`history refused: ${status} ${JSON.stringify(body)}`);
+    const { messages = [], head } = body as Page;
+    for (const { content } of messages) texts.push(content?.message?.text?.body ?? '');
+    after = Number(messages.at(-1)?.sequence ?? Infinity);
+    if (after >= Number(head ?? 0)) return texts;
+  }
 }
 
 async function inParallel<T>(count: number, make: (i: number) => Promise<T>): Promise<T[]> {

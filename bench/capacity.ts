@@ -48,16 +48,20 @@ const PEOPLE = 300;
 const DIRECTS_EACH = 8;
 const GROUPS = 60;
 const ERROR_MAX = 0.2;
+/** The model is one of nodes whose code has been compiled. */
+const WARMING = { window: 0, ratePerSecond: 500, marks: true };
+const WARMING_SECONDS = 9;
+/** Rates rise: what a heavy load leaves to be flushed would hold up the messages of a light one. */
 const CLUSTERS: readonly ClusterCases[] = [
   {
     nodes: 3,
     hasSearch: false,
     cases: [
-      { rate: 0, members: 2, marks: true },
-      { rate: 2000, members: 2, marks: false },
-      { rate: 700, members: 2, marks: true },
       { rate: 40, members: 2, marks: true },
       { rate: 200, members: 30, marks: false },
+      { rate: 700, members: 2, marks: true },
+      { rate: 2000, members: 2, marks: false },
+      { rate: 0, members: 2, marks: true },
     ],
   },
   { nodes: 3, hasSearch: true, cases: [{ rate: 150, members: 2, marks: true }] },
@@ -103,15 +107,19 @@ async function measured(
         direct(users[(user + k + 1) % PEOPLE]),
       ),
     }));
-    const load = { ...sendLoad(options, server), users, senders };
+    const load = { ...sendLoad(options, server), users, senders, readsBack: true };
     // First messages cost more, and the model knows none.
     const first = { ...load, window: 1, sendsMax: DIRECTS_EACH };
     await runLoads(server, [first], { warmSeconds: 0, seconds: 60 });
+    await runLoads(server, [{ ...load, ...WARMING }], { warmSeconds: 0, seconds: WARMING_SECONDS });
     const timing = { warmSeconds: options.warm, seconds: options.seconds };
     const runs: (readonly [Case, Figures])[] = [];
     for (const one of cases) {
       const { rate, members, marks } = one;
-      const groups = members > 2 && { senders: await groupsOf(server, users, members) };
+      const groups = members > 2 && {
+        senders: await groupsOf(server, users, members),
+        deliveriesPerSend: members - 1,
+      };
       const paced = { ratePerSecond: rate, window: rate === 0 ? 2 : 0 };
       runs.push([one, await runLoads(server, [{ ...load, ...groups, ...paced, marks }], timing)]);
     }

@@ -31,6 +31,8 @@ export interface Figures {
   readonly disorder: number;
   readonly skips: number;
   readonly lost: number;
+  /** Absent = history was not read. */
+  readonly notInHistory?: number;
   readonly closed: number;
   readonly refusals: Readonly<Record<string, number>>;
   readonly seconds: number;
@@ -126,6 +128,9 @@ function figures(
     disorder: sum((part) => part.disorder),
     skips: sum((part) => part.skips),
     lost: sum((part) => part.lost),
+    ...(counted.some((part) => part.notInHistory !== null) && {
+      notInHistory: sum((part) => part.notInHistory ?? 0),
+    }),
     closed: sum((part) => part.closed),
     refusals,
     seconds: round(seconds),

@@ -1,5 +1,5 @@
 /** A generator process: takes one load, gets ready, runs it, says what it counted. */
-import type { Account } from './accounts.ts';
+import { textsIn, type Account } from './accounts.ts';
 import { focusFrame, In, listMessagesRequest } from './frames.ts';
 import { Histogram } from './histogram.ts';
 import { LoadClient } from './load-client.ts';
@@ -32,6 +32,7 @@ class Counters {
   acknowledged = 0;
   delivered = 0;
   lost = 0;
+  notInHistory: number | null = null;
   closed = 0;
   readonly refusals: Record<string, number> = {};
   readonly ack: Histogram = new Histogram();
@@ -53,6 +54,7 @@ class Counters {
       disorder: sum((client) => client.disorder),
       skips: sum((client) => client.skips),
       lost: this.lost,
+      notInHistory: this.notInHistory,
       closed: this.closed,
       refusals: this.refusals,
       ack: this.ack.counts,
@@ -86,6 +88,8 @@ class SendRun implements Run {
   readonly #filler: Buffer;
   /** Group load: deliveries still missing of each message under way. */
   readonly #awaited = new Map<string, { left: number; acked: boolean; next: () => void }>();
+  /** Only of a load that reads back. */
+  readonly #acknowledgedKeys = new Set<string>();
   #fromMs = Infinity;
   #untilMs = Infinity;
   #serial = 0;
@@ -115,12 +119,14 @@ class SendRun implements Run {
     this.#fromMs = fromMs;
     this.#untilMs = untilMs;
     let cpu = 0;
-    setTimeout(() => (cpu = -cpuNow()), fromMs - now());
+    setTimeout(() => (cpu = -cpuNow()), Math.max(0, fromMs - now()));
     const senders = this.#load.window > 0 ? this.#closedLoop() : this.#openLoop();
     await senders;
     const endedMs = Math.min(now(), untilMs);
     cpu += cpuNow();
     await this.#lastOnes();
+    const isAnyMissed = this.#count.lost > 0 || this.#clients.some(({ skips }) => skips > 0);
+    if (this.#load.readsBack === true && isAnyMissed) await this.#readBack();
     for (const client of this.#clients) client.close();
     return this.#count.counted(this.#clients, cpu, endedMs);
   }
@@ -133,6 +139,17 @@ class SendRun implements Run {
     while (now() < deadline && this.#count.delivered < wanted())
       await new Promise((done) => setTimeout(done, 50));
     this.#count.lost = Math.max(0, wanted() - this.#count.delivered);
+  }
+
+  /** A row that a change of leader kept from being pushed is announced, and these devices fetch none. */
+  async #readBack(): Promise<void> {
+    const { url, users, senders } = this.#load;
+    const missing = this.#acknowledgedKeys;
+    for (const { user, targets } of senders)
+      for (const target of targets)
+        for (const text of await textsIn(url, users[user] as Account, target))
+          missing.delete(text.slice(2, 22).trimEnd());
+    this.#count.notInHistory = missing.size;
   }
 
   async #closedLoop(): Promise<void> {
@@ -200,6 +217,7 @@ class SendRun implements Run {
       }
       const at = now();
       this.#count.acknowledged++;
+      if (this.#load.readsBack === true) this.#acknowledgedKeys.add(key);
       if (at >= this.#fromMs && at < this.#untilMs) {
         this.#count.sends++;
         this.#count.ack.add((at - dueMs) * 1000);

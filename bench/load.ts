@@ -24,6 +24,8 @@ export interface SendLoad {
   readonly sendsMax: number;
   /** Group load: a slot frees when the message is acknowledged and all others have it. 0 = on the ack. */
   readonly deliveriesPerSend: number;
+  /** If any row did not arrive, all acknowledged messages are looked for in history at the end. */
+  readonly readsBack?: boolean;
 }
 
 export interface IdleLoad {
@@ -67,6 +69,8 @@ export interface Counted {
   readonly disorder: number;
   readonly skips: number;
   readonly lost: number;
+  /** Null = history was not read. */
+  readonly notInHistory: number | null;
   readonly closed: number;
   readonly refusals: Readonly<Record<string, number>>;
   readonly ack: readonly number[];
