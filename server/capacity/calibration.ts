@@ -1,31 +1,35 @@
 /** The real runs on one, two and three nodes from which costs are found. */
 import { availableParallelism, cpus } from 'node:os';
+import { CONFIG_TABLE } from '../config-table.ts';
 import { busyShareOf, type Run, type Runs } from './fit.ts';
 import { USUAL_HABITS } from './habits.ts';
 import { withTrial, type Step } from './trial.ts';
 import { failed } from './trial-device.ts';
 import type { TrialPlace } from './trial-nodes.ts';
 
-const SECONDS = 3;
+const SECONDS = 4;
 /** Nodes that get all the messages they take fill at least this much of a thread or of the processor. */
 const FULL_SHARE_MIN = 0.5;
-/** Not measured: the code of nodes is compiled while they run. */
-const WARMING: Step = { messagesPerSecond: Infinity, groupShare: 0.1, marks: 1, seconds: 2 };
-/** They differ in one thing at a time, so that its cost can be told from the others. */
+/** Not measured: code is compiled while nodes run. Paced, because full nodes make few turns and leave their code cold. */
+const WARMING: Step = { messagesPerSecond: 600, groupShare: 0.1, marks: 1, seconds: 9 };
+/**
+ * They differ in one thing at a time, so that its cost can be told from the others. Those that fill the nodes come
+ * last: what they leave to be flushed would hold up the messages of calm ones.
+ */
 const STEPS: readonly Step[] = [
-  { messagesPerSecond: Infinity, groupShare: 0, marks: 1, seconds: SECONDS },
-  { messagesPerSecond: Infinity, groupShare: 0, marks: 0, seconds: SECONDS },
   { messagesPerSecond: 1200, groupShare: 0, marks: 0, seconds: SECONDS },
-  { messagesPerSecond: 400, groupShare: 1, marks: 0, seconds: SECONDS },
-  { messagesPerSecond: 100, groupShare: 1, marks: 1, seconds: SECONDS },
   { messagesPerSecond: 300, groupShare: 0, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: 300, groupShare: 1, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 30, groupShare: 1, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: 100, groupShare: 0, marks: 0, seconds: SECONDS },
   { messagesPerSecond: 0, groupShare: 0, marks: 0, seconds: 2 },
+  { messagesPerSecond: Infinity, groupShare: 0, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: Infinity, groupShare: 0, marks: 1, seconds: SECONDS },
 ];
-/** In which the index takes the first messages of all conversations. */
-const INDEXING: Step = { messagesPerSecond: 100, groupShare: 0, marks: 1, seconds: 5 };
-const SEARCHED: readonly Step[] = [0, 100, 400, 1000].map((messagesPerSecond) => ({
-  ...INDEXING,
+const SEARCHED: readonly Step[] = [1000, 400, 100, 0].map((messagesPerSecond) => ({
   messagesPerSecond,
+  groupShare: 0,
+  marks: 1,
   seconds: SECONDS,
 }));
 
@@ -35,9 +39,10 @@ export function machineName(): string {
 
 export async function calibrate(place: TrialPlace, say: (line: string) => void): Promise<Runs> {
   const { groupMembers } = USUAL_HABITS;
+  const flushIntervalMs = CONFIG_TABLE.flushIntervalMs.default;
   const runsOf = (nodes: number, hasSearch: boolean, steps: readonly Step[]): Promise<Run[]> =>
-    withTrial(place, { nodes, hasSearch, groupMembers }, async (run) => {
-      await run(hasSearch ? INDEXING : WARMING);
+    withTrial(place, { nodes, hasSearch, groupMembers, flushIntervalMs }, async (run) => {
+      await run(WARMING);
       const runs: Run[] = [];
       for (const step of steps) {
         const one = await run(step);

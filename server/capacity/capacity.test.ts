@@ -122,7 +122,16 @@ describe('fitting costs to runs', function () {
         sumOf(works, (work) => coresFor(work[part], COSTS.unitUs[part])) / nodes +
         coresFor(search, COSTS.searchUs[part]),
     );
-    return { shape, mix, ...demand, cores, isPaced, coresLeft: 100, p99Ms: 10 };
+    return {
+      shape,
+      mix,
+      ...demand,
+      cores,
+      isPaced,
+      coresLeft: 100,
+      p99Ms: 10,
+      syncsPerSecond: 62.5,
+    };
   }
 
   it('finds costs by which a larger cluster than was run is predicted', () => {
@@ -222,6 +231,7 @@ describe('measuring a machine', () => {
       shape: { nodes: 1, shards: 16, replicas: 1 },
       ...{ mix: DIRECTS, connections: 200, messagesPerSecond: rate, isPaced: true, refusal: '' },
       ...{ cores: byPart((part) => (part === 'store' ? store : 0)), coresLeft: 4, p99Ms },
+      syncsPerSecond: rate,
     };
     return judged(run, rate, MACHINE.cores);
   }

@@ -29,6 +29,8 @@ export interface Run {
   /** Of the machine, without what the load itself took. */
   readonly coresLeft: number;
   readonly p99Ms: number;
+  /** Of the log of one node, on average. */
+  readonly syncsPerSecond: number;
 }
 
 export interface Runs {

@@ -82,7 +82,9 @@ export async function measureMachine(
     openFilesMax: Number(files ?? Number.MAX_SAFE_INTEGER),
   };
   const { groupShare, marks } = habits;
-  const tried = await withTrial(place, { ...habits, nodes: 1 }, async (run) => {
+  // Rates rise, so each step has to pay for its own flushes.
+  const wanted = { ...habits, nodes: 1, flushIntervalMs: STEP_SECONDS * 1000 };
+  const tried = await withTrial(place, wanted, async (run) => {
     await run({ groupShare, marks, messagesPerSecond: FIRST_RATE, seconds: WARM_SECONDS });
     return climb(async (messagesPerSecond) => {
       const ran = await run({ groupShare, marks, messagesPerSecond, seconds: STEP_SECONDS });

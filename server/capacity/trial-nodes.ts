@@ -23,6 +23,19 @@ export interface TrialPlace {
   readonly signal: AbortSignal;
 }
 
+export interface NodesWanted {
+  readonly nodes: number;
+  readonly hasSearch: boolean;
+  readonly flushIntervalMs: number;
+}
+
+/** Since the start. */
+export interface Spent {
+  /** Seconds of processor time. */
+  readonly cpu: Readonly<Record<Part, number>>;
+  readonly syncs: number;
+}
+
 export interface NodeAddress {
   readonly url: string;
   readonly webSocketUrl: string;
@@ -38,8 +51,6 @@ const SETTINGS = {
   PARLEY_FRAME_BURST: '1000000',
   PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
   PARLEY_WAL_RESERVE_BYTES: '1048576',
-  // A run of a few seconds has to pay for its own flushes.
-  PARLEY_FLUSH_INTERVAL_MS: '3000',
   UV_THREADPOOL_SIZE: '16',
 };
 const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;
@@ -55,17 +66,18 @@ export class TrialNodes {
   readonly shape: Shape;
   readonly addresses: NodeAddress[] = [];
   readonly #place: TrialPlace;
-  readonly #hasSearch: boolean;
+  readonly #wanted: NodesWanted;
   #root = '';
   #postgres: EmbeddedPostgres | undefined;
   #processes: readonly NodeProcess[] = [];
   #failure: ParleyError | undefined;
 
-  constructor(place: TrialPlace, { nodes, hasSearch }: { nodes: number; hasSearch: boolean }) {
+  constructor(place: TrialPlace, wanted: NodesWanted) {
+    const { nodes } = wanted;
     const replicas = Math.min(nodes, CONFIG_TABLE.clusterReplicas.default);
     this.shape = { nodes, shards: CONFIG_TABLE.shards.default, replicas };
     this.#place = place;
-    this.#hasSearch = hasSearch;
+    this.#wanted = wanted;
   }
 
   /** `stop` must follow, also if this fails. */
@@ -86,11 +98,12 @@ export class TrialNodes {
     const env = {
       ...Object.fromEntries(foreign),
       ...SETTINGS,
+      PARLEY_FLUSH_INTERVAL_MS: String(this.#wanted.flushIntervalMs),
       PARLEY_KEY_FILE: keyFile,
       PARLEY_POSTGRES_URL: postgresUrl,
       PARLEY_MEDIA_DIR: join(this.#root, 'media'),
       ...(peers.length > 1 && { PARLEY_CLUSTER_NODES: peers.join(',') }),
-      ...(!this.#hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
+      ...(!this.#wanted.hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
     };
     this.#processes = ports.map((one, i) => this.#node(i + 1, one, env));
     for (const node of this.#processes) node.start();
@@ -109,11 +122,12 @@ export class TrialNodes {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Processor time so far, of all nodes together. */
-  async cpuSeconds(): Promise<Record<Part, number>> {
-    const nodes = await Promise.all(this.addresses.map(({ url }) => this.#secondsOf(url)));
+  /** By all nodes together. */
+  async spent(): Promise<Spent> {
+    const nodes = await Promise.all(this.addresses.map(({ url }) => this.#spentBy(url)));
     const database = sumOf(postgresProcessesOn(join(this.#root, 'postgres')), processSeconds);
-    return { ...byPart((part) => sumOf(nodes, (node) => node[part])), database };
+    const cpu = { ...byPart((part) => sumOf(nodes, (node) => node.cpu[part])), database };
+    return { cpu, syncs: sumOf(nodes, (node) => node.syncs) };
   }
 
   async stop(): Promise<void> {
@@ -140,7 +154,7 @@ export class TrialNodes {
     return new NodeProcess({ id, flags: [], env: { ...env, ...own }, logFile, say });
   }
 
-  async #secondsOf(url: string): Promise<Record<Part, number>> {
+  async #spentBy(url: string): Promise<Spent> {
     for (let reading = 0; reading < READINGS_MAX; reading++) {
       const signal = AbortSignal.timeout(ANSWER_MS_MAX);
       const lines = (await (await fetch(`${url}/metrics`, { signal })).text()).split('\n');
@@ -151,7 +165,9 @@ export class TrialNodes {
           ? 0
           : valueOf(`${THREAD_TIME}{thread="${thread}"}`);
       const rest = valueOf('parley_process_process_cpu_seconds_total') - sumOf(THREADS, ofThread);
-      if (!Number.isNaN(rest)) return { ...byPart(ofThread), rest, database: 0 };
+      const syncs = valueOf('parley_store_frames_total');
+      if (!Number.isNaN(rest + syncs))
+        return { cpu: { ...byPart(ofThread), rest, database: 0 }, syncs };
     }
     throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server is too busy to be measured');
   }

@@ -4,12 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rounded, type Run } from './fit.ts';
 import { TRIAL_MESSAGE_BYTES, type Mix } from './habits.ts';
 import { TrialDevice, failed, type Arrival } from './trial-device.ts';
-import { TrialNodes, type TrialPlace } from './trial-nodes.ts';
+import { TrialNodes, type NodesWanted, type Spent, type TrialPlace } from './trial-nodes.ts';
 import { byPart } from './work.ts';
 
-export interface TrialWanted {
-  readonly nodes: number;
-  readonly hasSearch: boolean;
+export interface TrialWanted extends NodesWanted {
   readonly groupMembers: number;
 }
 
@@ -32,6 +30,8 @@ const GROUPS_EACH = 10;
 const AT_ONCE = 16;
 const UNDER_WAY_MAX = 400;
 const WARM_MS = 1000;
+/** Reading what the nodes have spent holds messages up. After this time those have arrived. */
+const AFTER_SAMPLE_MS = 100;
 const READ_AFTER_MS = 500;
 const LAST_ONES_MS = 30_000;
 const TRIES_MAX = 20;
@@ -74,6 +74,7 @@ class Trial {
   /** Of each message that reached somebody in this step. */
   #delaysMs: number[] = [];
   #measuredFromMs = Infinity;
+  #measuredUntilMs = Infinity;
   #marks = 0;
   #marksOwed = 0;
   #sent = 0;
@@ -111,7 +112,7 @@ class Trial {
     this.#marks = step.marks;
     this.#refusal = '';
     this.#delaysMs = [];
-    this.#measuredFromMs = performance.now() + WARM_MS;
+    this.#measuredFromMs = this.#measuredUntilMs = Infinity;
     const ended = new AbortController();
     const writing = this.#write(messagesPerSecond, step.groupShare, ended.signal);
     const [before, after] = await this.#sampled(seconds).finally(() => ended.abort());
@@ -131,6 +132,7 @@ class Trial {
       ),
       coresLeft: rounded(availableParallelism() - (after.own - before.own) / tookSeconds),
       p99Ms: rounded(delaysMs[Math.floor(delaysMs.length * 0.99)] ?? 0),
+      syncsPerSecond: rounded((after.syncs - before.syncs) / tookSeconds / shape.nodes),
       refusal: this.#refusal,
     };
   }
@@ -140,15 +142,19 @@ class Trial {
   }
 
   async #sampled(seconds: number): Promise<readonly [Sample, Sample]> {
-    const sample = async (afterMs: number): Promise<Sample> => {
-      await sleep(afterMs);
+    const sample = async (): Promise<Sample> => {
       this.#nodes.check();
-      const cpu = await this.#nodes.cpuSeconds();
+      const spent = await this.#nodes.spent();
       const { user, system } = process.cpuUsage();
       const own = (user + system) / 1e6;
-      return { atMs: performance.now(), acknowledged: this.#acknowledged, cpu, own };
+      return { atMs: performance.now(), acknowledged: this.#acknowledged, ...spent, own };
     };
-    return [await sample(WARM_MS), await sample(seconds * 1000)];
+    await sleep(WARM_MS);
+    const before = await sample();
+    this.#measuredFromMs = performance.now() + AFTER_SAMPLE_MS;
+    await sleep(seconds * 1000);
+    this.#measuredUntilMs = performance.now();
+    return [before, await sample()];
   }
 
   /** A message's time counts from when it was due, so that a stall cannot hide. */
@@ -193,7 +199,8 @@ class Trial {
 
   #arrived({ text, mark }: Arrival): void {
     const [nowMs, dueMs] = [performance.now(), Number.parseFloat(text)];
-    if (nowMs >= this.#measuredFromMs && dueMs > 0) this.#delaysMs.push(nowMs - dueMs);
+    const isMeasured = nowMs >= this.#measuredFromMs && dueMs <= this.#measuredUntilMs;
+    if (isMeasured && dueMs > 0) this.#delaysMs.push(nowMs - dueMs);
     this.#marksOwed += this.#marks;
     if (this.#marksOwed >= 1) mark('delivered');
     if (this.#marksOwed >= 2) setTimeout(mark, READ_AFTER_MS, 'read').unref();
@@ -227,10 +234,9 @@ class Trial {
   }
 }
 
-interface Sample {
+interface Sample extends Spent {
   readonly atMs: number;
   readonly acknowledged: number;
-  readonly cpu: Run['cores'];
   /** Processor time of this process, which makes the load. */
   readonly own: number;
 }
