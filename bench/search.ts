@@ -16,37 +16,33 @@ const PEOPLE = 200;
 const PEERS = 20;
 const WINDOW = 8;
 const WORDS = 20_000;
-const SEARCHES = 1_000;
+const SEARCHES = 500;
 const AT_ONCE = 4;
-const LAG_SECONDS_MAX = 3;
 const RETRY_MS = 20;
-const STATUS = ['search', 'status'];
-
-interface IndexStatus {
-  readonly shards?: number;
-  readonly shardsWhole?: number;
-  readonly bytes?: number | string;
-}
+const LAG = 'parley_search_lag_seconds';
+const LOOK_MS = 500;
+const INDEXED_MS_MAX = 3_600_000;
 
 export async function search(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const people = await makeUsers(server.url, 'word', PEOPLE);
   const beganMs = performance.now();
   await write(server, people, options);
   const writtenMs = performance.now();
-  const bytes = await indexed(server);
+  const lagSeconds = round(await metric(server, LAG));
+  await indexed(server, writtenMs);
   const indexedMs = performance.now();
-  const { delays, found } = await searches(server, people);
-  const { p50, p99 } = delays.summary();
-  const indexBytes = bytes / options.messages;
+  const { bytes } = await server.told<{ readonly bytes: number | string }>(['search', 'status']);
+  const indexBytes = Number(bytes) / options.messages;
+  const alone = await searches(server, people, 1);
   return {
     messages: options.messages,
     sendsPerSecond: Math.round((options.messages * 1000) / (writtenMs - beganMs)),
+    lagSeconds,
     indexedAfterSeconds: round((indexedMs - writtenMs) / 1000),
     indexBytesPerMessage: Math.round(indexBytes),
     indexShareOfText: round(indexBytes / options.bytes),
-    searchMsP50: p50,
-    searchMsP99: p99,
-    foundPerSearch: round(found / SEARCHES),
+    alone,
+    together: await searches(server, people, AT_ONCE),
   };
 }
 
@@ -78,20 +74,23 @@ function sent(client: LoadClient, to: string, text: Buffer): Promise<string> {
   return new Promise((done) => client.send(to, text, done));
 }
 
-/** Waits until everything that was written can be found. Answers the size of the index. */
-async function indexed(server: ServerUnderLoad): Promise<number> {
+/** Waits until everything that was written by then can be found. */
+async function indexed(server: ServerUnderLoad, writtenMs: number): Promise<void> {
   for (;;) {
-    await sleep(1_000);
-    const { shards = 0, shardsWhole, bytes } = await server.told<IndexStatus>(STATUS);
-    const lag = await metric(server, 'parley_search_lag_seconds');
-    if (shards > 0 && shards === shardsWhole && lag < LAG_SECONDS_MAX) return Number(bytes);
+    await sleep(LOOK_MS);
+    const sinceMs = performance.now() - writtenMs;
+    const lagMs = (await metric(server, LAG)) * 1000;
+    // A server that has not begun to index has no such metric.
+    if (lagMs > 0 && lagMs < sinceMs) return;
+    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the index does not catch up: is search on?');
   }
 }
 
 async function searches(
   { url }: ServerUnderLoad,
   people: readonly Account[],
-): Promise<{ readonly delays: Histogram; readonly found: number }> {
+  atOnce: number,
+): Promise<Report> {
   const delays = new Histogram();
   let found = 0;
   let next = 0;
@@ -106,8 +105,9 @@ async function searches(
       found += ((body['hits'] ?? []) as readonly unknown[]).length;
     }
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, one));
-  return { delays, found };
+  await Promise.all(Array.from({ length: atOnce }, one));
+  const { p50, p99 } = delays.summary();
+  return { msP50: p50, msP99: p99, foundPerSearch: round(found / SEARCHES) };
 }
 
 function sentence(bytes: number): string {

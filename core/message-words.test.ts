@@ -62,6 +62,24 @@ describe('words as people look for them', () => {
     }
   });
 
+  it('have the same stems in a text of ASCII as among other letters', () => {
+    const random = seededRandom(5).unit;
+    for (let turn = 0; turn < 500; turn++) {
+      const text = Array.from({ length: 200 }, () =>
+        random() < 0.9 ? 'aB'[Math.floor(random() * 2)] : String.fromCharCode(random() * 128),
+      ).join('');
+      const stems = stemsIn(text);
+      assert.deepEqual(stemsIn(`${text} é`), new Set([...stems, 'e']));
+      for (const stem of wantedIn(text).stems) assert.ok(stems.has(stem), stem);
+    }
+  });
+
+  it('that begin alike are told apart by their longer stems', () => {
+    assert.deepEqual(wantedIn('internal').stems, ['inter', 'interna']);
+    assert.deepEqual(wantedIn('international').stems, ['inter', 'internati']);
+    assert.deepEqual([...stemsIn('interview in')], ['interview', 'intervi', 'inter', 'int', 'in']);
+  });
+
   it('of a query that has none are none', () => {
     assert.deepEqual(wantedIn(' .,!? '), { words: [], stems: [] });
   });

@@ -435,7 +435,8 @@ export class ParleyNode {
   #startWorkers(cluster: Cluster, keyWrap: SecretWrap, stores: Stores): void {
     const { identity } = this.#accountsStarted();
     const own = { ...this.#parts, identity, keyWrap, nodes: this.#operated, files: this.#files };
-    this.#workers = new Workers({ ...own, secret: this.#keyFile?.secret, stores, cluster });
+    const rows = async (): Promise<number> => (await this.#store?.calls.rows()) ?? 0;
+    this.#workers = new Workers({ ...own, secret: this.#keyFile?.secret, stores, rows, cluster });
   }
 
   /** Those of broker.v1, if this node has it. */

@@ -1,9 +1,10 @@
 /** The index of messages on a node: fills its share of it, and answers gateways. */
 import { hkdfSync } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../core/errors.ts';
 import type { Logger, MetricSample } from '../core/observe.ts';
-import { gauge } from '../core/observe.ts';
+import { counter, gauge } from '../core/observe.ts';
 import type { SearchPort } from '../gateways/ports.ts';
 import type { SearchPart, WantedParts } from '../gateways/protocol/search-parts.ts';
 import { JournalFollower } from '../services/consumers/journal-follower.ts';
@@ -15,6 +16,7 @@ import { SearchTables } from '../services/search/search-tables.ts';
 import { StemHashes } from '../services/search/stem-hashes.ts';
 import type { SearchHandlers } from './admin/admin-service.ts';
 import type { BrokerReader } from './broker-reader.ts';
+import { GiveWay } from './give-way.ts';
 import { REAL_CLOCK, REAL_TIMERS } from './real-time.ts';
 
 interface SearchParts {
@@ -27,6 +29,8 @@ interface SearchParts {
   readonly worker: string;
   /** It fills the index while no node is there that does nothing else. */
   readonly isHelper: boolean;
+  /** That this node's store has appended. */
+  readonly rows: () => Promise<number>;
   readonly log: Logger;
 }
 
@@ -38,10 +42,11 @@ export class Search implements SearchPort, SearchHandlers {
   readonly #indexer: SearchIndexer;
   readonly #follower: JournalFollower;
   readonly #hashes: StemHashes;
+  readonly #way: GiveWay;
   #prepared: Promise<void> | undefined;
 
   /** Fills it from its making on. */
-  constructor({ target, secret, broker, shards, worker, isHelper, log }: SearchParts) {
+  constructor({ target, secret, broker, shards, worker, isHelper, rows, log }: SearchParts) {
     // One connection fills the index; the others answer people.
     const database = new Database({ target, poolMax: 4 });
     this.#tables = new SearchTables(database);
@@ -55,11 +60,15 @@ export class Search implements SearchPort, SearchHandlers {
     const key = hkdfSync('sha256', secret, '', 'parley.search.stems.v1', 32);
     this.#hashes = new StemHashes(new Uint8Array(key));
     const journal = broker.standing;
+    const cores = availableParallelism();
+    this.#way = new GiveWay({ rows, cores, clock: REAL_CLOCK, timers: REAL_TIMERS });
     this.#indexer = new SearchIndexer({
       tables: this.#tables,
       journal,
       hashes: this.#hashes,
       forget: (shard) => this.#positions.forget(shard),
+      rest: (workedMs) => this.#way.rest(workedMs),
+      clock: REAL_CLOCK,
     });
     this.#follower = new JournalFollower({
       name: 'the index of messages',
@@ -70,6 +79,7 @@ export class Search implements SearchPort, SearchHandlers {
           await this.#positions.prepare();
         },
         hold: () => this.#positions.hold(),
+        holdAsBefore: () => this.#positions.holdAsBefore(),
         save: (positions) => this.#positions.save(positions),
         keep: () => this.#positions.keep(),
         release: () => this.#positions.release(),
@@ -83,13 +93,14 @@ export class Search implements SearchPort, SearchHandlers {
   }
 
   async stop(): Promise<void> {
+    this.#way.stop();
     await Promise.race([this.#follower.stop(), sleep(STOP_MS, undefined, { ref: false })]);
     await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
   }
 
   async findParts(wanted: WantedParts): Promise<readonly SearchPart[]> {
     await this.#prepare();
-    return this.#tables.find({ ...wanted, stems: this.#hashes.all(wanted.stems) });
+    return this.#tables.find({ ...wanted, ...this.#hashes.all(wanted.stems) });
   }
 
   readonly getSearch: SearchHandlers['getSearch'] = async () => {
@@ -100,18 +111,22 @@ export class Search implements SearchPort, SearchHandlers {
   /** Empties the index; its workers then read all conversations again. */
   readonly rebuildSearch: SearchHandlers['rebuildSearch'] = async () => {
     await this.#prepare();
-    await this.#positions.forget();
+    // In this order: a walk that began before the index is empty would find nothing to do.
     await this.#tables.clear();
+    await this.#positions.forget();
     return {};
   };
 
   metrics(): readonly MetricSample[] {
-    const { completeTimeMs } = this.#indexer;
-    if (completeTimeMs === 0) return [];
-    const lagMs = REAL_CLOCK.nowMs() - completeTimeMs;
-    const help =
+    const { lagMs } = this.#indexer;
+    if (lagMs === undefined || this.#follower.shards.length === 0) return [];
+    const lag =
       'How long ago all was committed that can surely be found, in the shards of this node';
-    return [gauge('parley_search_lag_seconds', help, lagMs / 1000)];
+    const rested = 'Time in which the index of messages gave way to sends';
+    return [
+      gauge('parley_search_lag_seconds', lag, this.#follower.isCalm ? 0 : lagMs / 1000),
+      counter('parley_search_gave_way_seconds_total', rested, this.#way.restedMs / 1000),
+    ];
   }
 
   /** A failure is forgotten, so that the next call tries again. */

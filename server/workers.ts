@@ -39,6 +39,8 @@ import { Webhooks } from './webhooks.ts';
 export interface WorkersParts {
   readonly config: Config;
   readonly stores: Stores;
+  /** That this node's store has appended; 0 where it has none. */
+  readonly rows: () => Promise<number>;
   readonly cluster: Cluster;
   readonly identity: IdentityService;
   readonly keyWrap: KeyWrap;
@@ -118,7 +120,7 @@ export class Workers {
       push: () => this.push,
     });
     this.#optional = {
-      search: () => secret && new Search({ ...shared, secret, broker, shards }),
+      search: () => secret && new Search({ ...shared, secret, broker, shards, rows: parts.rows }),
       push: () => new Push({ ...shared, config, keyWrap, identity, broker, shards, live }),
     };
     void this.follow();

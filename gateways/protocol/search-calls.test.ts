@@ -207,6 +207,15 @@ describe('Messages.Search', () => {
     }
   });
 
+  it('goes on through more parts than the index names at once, and than one call reads', () => {
+    const world = new World();
+    for (let n = 0; n < 300; n++) world.say(1, n % 50 === 0 ? `garden ${n}` : 'gardening');
+    for (let n = 0; n < 300; n++) world.say(2, 'gardez');
+    world.index(1);
+    assert.equal(world.found({ query: 'garden', pageSize: 100 }).length, 300);
+    assert.equal(world.found({ query: 'gardening', pageSize: 100 }).length, 294);
+  });
+
   it('puts what was typed first, if the best are wanted', () => {
     const world = new World();
     world.say(1, 'red car');

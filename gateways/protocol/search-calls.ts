@@ -68,6 +68,8 @@ const PAGE_MAX = 100;
 /** A frequent word fills a page from the first part. Each time that it does not, twice as many are read. */
 const PARTS_FIRST = 1;
 const PARTS_AT_ONCE_MAX = 16;
+/** The index looks at all parts of the caller, however few it is asked for. */
+const PARTS_NAMED = 64;
 const MESSAGES_MAX = 200;
 /** A part has at most 64 messages, so that one call reads some 16,000 at most. */
 const PARTS_MAX = 256;
@@ -90,15 +92,13 @@ export function* searchMessages(request: SearchRequest, caller: Caller): Routine
   // Not even a page token tells of a conversation that the caller is not in.
   if (named !== undefined && !idsOf(own).some((one) => sameBytes(one, named)))
     return answer([], undefined, request, caller);
-  const conversations = named ?? own;
+  const index = new NamedParts(named ?? own, wanted);
   const hits: Hit[] = [];
   let limit = PARTS_FIRST;
   for (let read = 0; read < PARTS_MAX; ) {
     const open = reached !== undefined && reached.before > 0 ? reached : undefined;
     const parts: readonly SearchPart[] =
-      open === undefined
-        ? yield* partsAfter(reached?.part, conversations, wanted, limit)
-        : [open.part];
+      open === undefined ? yield* index.next(reached?.part, limit) : [open.part];
     if (parts.length === 0) {
       // The index has nothing of what is encrypted, so whoever finds something need not be asked about.
       if (read === 0 && named !== undefined) yield* mustBeReadable(named, caller);
@@ -175,15 +175,30 @@ function* conversationsOf(caller: Caller): Routine<Uint8Array> {
   return open.slice();
 }
 
-function* partsAfter(
-  after: SearchPart | undefined,
-  conversations: Uint8Array,
-  { stems, fromTimeMs, untilTimeMs }: Wanted,
-  limit: number,
-): Routine<readonly SearchPart[]> {
-  const wanted = { conversations, stems, fromTimeMs, untilTimeMs, after, limit };
-  const [found] = yield [{ ask: 'search', wanted }];
-  return found as readonly SearchPart[];
+/** The parts that the index names for a search, newest first. */
+class NamedParts {
+  readonly #conversations: Uint8Array;
+  readonly #wanted: Wanted;
+  #ahead: SearchPart[] = [];
+  #isAll = false;
+
+  constructor(conversations: Uint8Array, wanted: Wanted) {
+    this.#conversations = conversations;
+    this.#wanted = wanted;
+  }
+
+  /** `after` is the last one that was read. */
+  *next(after: SearchPart | undefined, count: number): Routine<readonly SearchPart[]> {
+    if (this.#ahead.length === 0 && !this.#isAll) {
+      const { stems, fromTimeMs, untilTimeMs } = this.#wanted;
+      const conversations = this.#conversations;
+      const wanted = { conversations, stems, fromTimeMs, untilTimeMs, after, limit: PARTS_NAMED };
+      const [found] = yield [{ ask: 'search', wanted }];
+      this.#ahead = [...(found as readonly SearchPart[])];
+      this.#isAll = this.#ahead.length < PARTS_NAMED;
+    }
+    return this.#ahead.splice(0, count);
+  }
 }
 
 /** The messages of each part, oldest first. Where the caller may not read any more, there are none. */

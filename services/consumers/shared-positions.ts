@@ -142,12 +142,13 @@ export class SharedPositions implements Positions {
     );
   }
 
-  /** The consumer begins anew in this shard, or in all of them. */
+  /** The consumer begins anew in this shard, or in all of them. Who held one cannot save its old position again. */
   async forget(shard?: number): Promise<void> {
     await this.#options.database.query(
       {
         name: 'consumer_forget',
-        text: `update ${SCHEMA}.positions set epoch = null, position = null, walked = null, is_whole = true
+        text: `update ${SCHEMA}.positions set epoch = null, position = null, walked = null, is_whole = true,
+            holder = '', held_until = '-infinity'
           where consumer = $1 and shard = coalesce($2, shard)`,
       },
       [this.#options.consumer, shard ?? null],

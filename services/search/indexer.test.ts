@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { IndexedPart, IndexedThrough } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import { StemHashes } from './stem-hashes.ts';
@@ -25,27 +26,35 @@ function house(messages: object[], page: number) {
   const forgotten: number[] = [];
   let isAway = false;
   const changed: object[] = [];
+  const time = new VirtualTime();
+  const seen = { puts: 0, rests: [] as number[] };
+  const meanwhile = { reading: (): void => undefined, resting: (): void => undefined };
   const indexer = new SearchIndexer({
     tables: {
       through: () => Promise.resolve(known),
       cut: () => Promise.resolve([]),
-      put: (added, through, stale) => {
+      put: ({ parts: added, through, stale, continued }) => {
+        if (continued.some((one) => !known.has(encodeUuid(one)))) return Promise.resolve(false);
+        seen.puts++;
         const kept = parts.filter(({ block }) => !stale.some((one) => one.block === block));
         parts.splice(0, parts.length, ...kept, ...added);
         for (const one of through) known.set(encodeUuid(one.conversation), one);
-        return Promise.resolve();
+        return Promise.resolve(true);
       },
     },
     journal: {
       standing: (_, { through, changesThrough }) => {
         if (isAway) return Promise.reject(new ParleyError('SHARD_UNAVAILABLE', 'no leader'));
-        const news = changesThrough === 0 ? changed.splice(0) : [];
+        time.skip(10);
+        meanwhile.reading();
+        const news = changesThrough < messages.length ? changed.splice(0) : [];
         const some = messages.slice(through, through + page);
         const hasMore = through + page < messages.length;
         const answer = {
           messages: [...news, ...some],
           through: through + some.length,
-          changesThrough: 0,
+          changesThrough: messages.length,
+          conversation: { head: messages.length },
           first: 1,
           hasMore,
         };
@@ -57,6 +66,11 @@ function house(messages: object[], page: number) {
       forgotten.push(shard);
       return Promise.resolve();
     },
+    rest: async (workedMs) => {
+      seen.rests.push(workedMs);
+      meanwhile.resting();
+    },
+    clock: time,
   });
   const take = (epoch = 1): Promise<ReadonlySet<number>> =>
     indexer.take([{ shard: 3, epoch, since: 0, conversations: [CHAT], firstRows: [] }]);
@@ -64,8 +78,23 @@ function house(messages: object[], page: number) {
     const gone = { ...messages[sequence - 1], deleted: true, content: undefined };
     messages[sequence - 1] = gone;
     changed.push(gone);
+    // The deletion is a row itself.
+    messages.push({ sequence: messages.length + 1 });
   };
-  return { parts, take, remove, indexer, forgotten, leave: () => (isAway = true) };
+  const clear = (): void => {
+    parts.length = 0;
+    known.clear();
+  };
+  const leave = (): boolean => (isAway = true);
+  return { parts, take, remove, indexer, forgotten, leave, clear, time, seen, meanwhile };
+}
+
+function numbered(count: number, after = 0): object[] {
+  return Array.from({ length: count }, (_, i) => message(after + i + 1, 'word'));
+}
+
+function rowsIn(parts: readonly IndexedPart[]): number {
+  return parts.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
 describe('the index of messages', () => {
@@ -76,10 +105,7 @@ describe('the index of messages', () => {
     const needle = new StemHashes(KEY).of('needl');
     const found = parts.filter(({ stems }) => stems.includes(needle));
     assert.deepEqual(found, parts);
-    assert.equal(
-      parts.reduce((sum, { first, last }) => sum + last - first + 1, 0),
-      150,
-    );
+    assert.equal(rowsIn(parts), 150);
     for (const { block, first, last, stems } of parts) {
       assert.ok(Math.floor(first / 64) === block && Math.floor(last / 64) === block);
       assert.deepEqual(
@@ -100,7 +126,7 @@ describe('the index of messages', () => {
     await take();
     const hashes = new StemHashes(KEY);
     const has = (word: string): boolean =>
-      parts.some(({ stems }) => hashes.all(new Set([word])).every((hash) => stems.includes(hash)));
+      parts.some(({ stems }) => stems.includes(hashes.of(word)));
     assert.deepEqual(['n70', 'n69', 'n71', 'n1', 'n99'].map(has), [false, true, true, true, true]);
   });
 
@@ -111,6 +137,49 @@ describe('the index of messages', () => {
     assert.equal(parts.length, 2);
     await indexer.isVoid(3);
     assert.deepEqual(forgotten, [3]);
+  });
+
+  it('rests behind each page, and tells meanwhile how far behind it is', async () => {
+    const { take, indexer, time, seen, meanwhile } = house(numbered(100), 40);
+    const lags = [indexer.lagMs];
+    meanwhile.resting = () => {
+      time.skip(990);
+      lags.push(indexer.lagMs);
+    };
+    await take();
+    assert.deepEqual(seen.rests, [10, 10, 10]);
+    assert.deepEqual(lags, [undefined, 1000, 2000, 3000]);
+    await indexer.rested(false, time.nowMs());
+    assert.equal(indexer.lagMs, 3000);
+    await indexer.rested(true, time.nowMs() - 20);
+    assert.equal(indexer.lagMs, 20);
+  });
+
+  it('turns to others while a conversation grows faster than it is read', async () => {
+    const texts = numbered(100);
+    const { parts, take, meanwhile } = house(texts, 40);
+    meanwhile.resting = () => void texts.push(...numbered(100, texts.length));
+    await take();
+    assert.equal(rowsIn(parts), 120);
+    meanwhile.resting = () => undefined;
+    await take();
+    assert.equal(rowsIn(parts), 400);
+  });
+
+  it('writes nothing for a conversation in which only marks moved', async () => {
+    const { take, seen } = house(numbered(3), 40);
+    await take();
+    await take();
+    assert.equal(seen.puts, 1);
+  });
+
+  it('has all of a conversation that was being read when the index was emptied', async () => {
+    const { parts, take, clear, seen, meanwhile } = house(numbered(100), 40);
+    meanwhile.reading = () => {
+      if (seen.rests.length === 1) clear();
+    };
+    await take();
+    assert.equal(rowsIn(parts), 100);
   });
 
   it('leaves a shard without a leader for later', async () => {

@@ -3,6 +3,7 @@
  * read as it stands, and its stems are added. Of a block in which a message was edited or deleted all is read again, so
  * that nothing stays of what is gone.
  */
+import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { addStems } from '../../core/message-words.ts';
@@ -23,19 +24,29 @@ interface IndexerParts {
   readonly hashes: StemHashes;
   /** The shard begins anew: its position is forgotten. */
   readonly forget: (shard: number) => Promise<void>;
+  /** Behind each step, with the time that it took: resolves when chat leaves time for the next one. */
+  readonly rest: (workedMs: number) => Promise<void>;
+  readonly clock: Clock;
 }
 
 type Standing = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>;
 
-interface Told {
+/** A conversation of which something is left to be read. */
+interface Due {
   readonly conversation: Uint8Array;
-  /** Rows through this one were in the index before. */
-  readonly before: number;
+  /** Its newest row when it was first read; undefined = it is not read yet. */
+  readonly head?: number;
+}
+
+interface Told extends Required<Due> {
+  /** How far it was in the index before; undefined = not at all. */
+  readonly before: IndexedThrough | undefined;
   readonly answer: Standing;
 }
 
 /** Changes of rows are not asked for. */
 const ALL_CHANGES = 2 ** 40;
+const NOTHING = { through: 0, changesThrough: 0 };
 
 /** Between two looks at journals that had nothing new: what was said is found within a second. */
 const LOOK_MS = 500;
@@ -45,14 +56,21 @@ const CONVERSATIONS_AT_ONCE = 32;
 export class SearchIndexer implements Consumer {
   readonly begins = 'all';
   readonly #parts: IndexerParts;
-  /** All that was committed before can be found; 0 = not yet. */
-  completeTimeMs = 0;
+  /** All that was committed before can be found. Until the first round is over: when that began. */
+  #completeTimeMs: number | undefined;
 
   constructor(parts: IndexerParts) {
     this.#parts = parts;
   }
 
+  /** How far behind the index is; undefined = it has not begun. */
+  get lagMs(): number | undefined {
+    const sinceMs = this.#completeTimeMs;
+    return sinceMs === undefined ? undefined : this.#parts.clock.nowMs() - sinceMs;
+  }
+
   async take(changes: readonly ShardChanges[]): Promise<ReadonlySet<number>> {
+    this.#completeTimeMs ??= this.#parts.clock.nowMs();
     const failed = new Set<number>();
     for (const { shard, epoch, conversations } of changes)
       try {
@@ -66,7 +84,7 @@ export class SearchIndexer implements Consumer {
   }
 
   async rested(isComplete: boolean, beganMs: number): Promise<number> {
-    if (isComplete) this.completeTimeMs = beganMs;
+    if (isComplete) this.#completeTimeMs = beganMs;
     return LOOK_MS;
   }
 
@@ -76,31 +94,47 @@ export class SearchIndexer implements Consumer {
   }
 
   async #index(epoch: number, conversations: readonly Uint8Array[]): Promise<void> {
-    const { tables, journal } = this.#parts;
-    for (let left = conversations; left.length > 0; ) {
-      const known = await tables.through(left);
-      const told = await Promise.all(
-        left.map(async (conversation) => {
-          const before = known.get(encodeUuid(conversation));
-          const isUsable = before?.epoch === epoch;
-          const reached = isUsable ? before : { through: 0, changesThrough: 0 };
-          const answer = await journal.standing(conversation, reached);
-          return answer === undefined ? [] : [{ conversation, before: reached.through, answer }];
-        }),
-      );
-      const found = told.flat();
-      const parts = found.flatMap(({ conversation, answer }) =>
-        this.#partsOf(conversation, answer.messages),
-      );
-      const through = found.map(({ conversation, answer }): IndexedThrough => {
-        const { through: last, changesThrough } = answer;
-        return { conversation, epoch, through: last, changesThrough };
-      });
-      const stale = await this.#stale(found);
-      for (const block of stale) parts.push(...(await this.#readAgain(block)));
-      if (through.length > 0) await tables.put(parts, through, stale);
-      left = found.filter(({ answer }) => answer.hasMore).map((one) => one.conversation);
+    const { clock, rest } = this.#parts;
+    let left: readonly Due[] = conversations.map((conversation) => ({ conversation }));
+    while (left.length > 0) {
+      const beganMs = clock.monotonicMs();
+      const found = await this.#read(epoch, left);
+      if (await this.#put(epoch, found)) left = found.filter(isUnfinished);
+      await rest(clock.monotonicMs() - beganMs);
     }
+  }
+
+  /** The next page of each conversation. */
+  async #read(epoch: number, due: readonly Due[]): Promise<readonly Told[]> {
+    const { tables, journal } = this.#parts;
+    const known = await tables.through(due.map(({ conversation }) => conversation));
+    const told = await Promise.all(
+      due.map(async ({ conversation, head }): Promise<readonly Told[]> => {
+        const stored = known.get(encodeUuid(conversation));
+        const before = stored?.epoch === epoch ? stored : undefined;
+        const answer = await journal.standing(conversation, before ?? NOTHING);
+        if (answer === undefined) return [];
+        return [{ conversation, head: head ?? answer.conversation?.head ?? 0, before, answer }];
+      }),
+    );
+    return told.flat();
+  }
+
+  /** False = the index was emptied since these were read. */
+  async #put(epoch: number, found: readonly Told[]): Promise<boolean> {
+    const parts = found.flatMap(({ conversation, answer }) =>
+      this.#partsOf(conversation, answer.messages),
+    );
+    const stale = await this.#stale(found);
+    for (const block of stale) parts.push(...(await this.#readAgain(block)));
+    // The journal names a conversation for each mark as well, which is not worth a write.
+    if (stale.length === 0 && !found.some(hasMoved)) return true;
+    const through = found.map(({ conversation, answer }): IndexedThrough => {
+      const { through: last, changesThrough } = answer;
+      return { conversation, epoch, through: last, changesThrough };
+    });
+    const continued = found.flatMap(({ before }) => before?.conversation ?? []);
+    return this.#parts.tables.put({ parts, through, stale, continued });
   }
 
   /** Blocks of which the index has words that are gone. */
@@ -110,7 +144,8 @@ export class SearchIndexer implements Consumer {
       .map(({ conversation, answer }) => ({ conversation, first: answer.first }));
     const blocks = found.flatMap(({ conversation, before, answer }) => {
       const changed = answer.messages.filter(
-        ({ sequence, deleted, editTimeMs }) => sequence <= before && (deleted || editTimeMs > 0),
+        ({ sequence, deleted, editTimeMs }) =>
+          sequence <= (before?.through ?? 0) && (deleted || editTimeMs > 0),
       );
       const numbers = new Set(changed.map(({ sequence }) => Math.floor(sequence / BLOCK_ROWS)));
       return [...numbers].map((block) => ({ conversation, block }));
@@ -157,10 +192,19 @@ export class SearchIndexer implements Consumer {
         last: Math.max(...sequences),
         firstTimeMs: Math.min(...times),
         lastTimeMs: Math.max(...times),
-        stems: this.#parts.hashes.all(stems),
+        ...this.#parts.hashes.all(stems),
       };
     });
   }
+}
+
+/** What came since its first reading is in the journal again: a conversation that never rests keeps no other waiting. */
+function isUnfinished({ head, answer }: Told): boolean {
+  return answer.hasMore && Math.min(answer.through, answer.changesThrough) < head;
+}
+
+function hasMoved({ before, answer }: Told): boolean {
+  return answer.through !== before?.through || answer.changesThrough !== before.changesThrough;
 }
 
 function isOfDatabase(thrown: unknown): boolean {

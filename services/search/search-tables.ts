@@ -6,7 +6,13 @@ import { decodeUuid, encodeUuid, ID_BYTES } from '../../core/ids.ts';
 import type { Database, DatabaseSession, Row } from '../identity/adapters/database.ts';
 import { inTransaction, migrate, type Migration } from '../identity/adapters/migrate.ts';
 import { timeIn } from '../identity/adapters/rows.ts';
-import type { IndexedBlock, IndexedPart, IndexedThrough } from './contract.ts';
+import type {
+  HashedStems,
+  IndexedBlock,
+  IndexedPart,
+  IndexedStep,
+  IndexedThrough,
+} from './contract.ts';
 
 const SCHEMA = 'parley_search';
 const MIGRATIONS: readonly Migration[] = [
@@ -34,16 +40,23 @@ const MIGRATIONS: readonly Migration[] = [
         changes_through bigint not null
       );`,
   },
+  {
+    number: 2,
+    name: 'long-stems',
+    sql: `
+      -- Null = not known: any word may stand in the part.
+      alter table ${SCHEMA}.parts add column long_stems integer[],
+        alter column long_stems set storage external, alter column long_stems set statistics 0;`,
+  },
 ];
 const LOCK_MS = 120_000;
 const WRITE_MS_MAX = 60_000;
 /** So many parts of one block are joined. */
 const JOINED_PARTS = 8;
 
-export interface PartsQuery {
+export interface PartsQuery extends HashedStems {
   /** Raw ids, one after another. */
   readonly conversations: Uint8Array;
-  readonly stems: readonly number[];
   readonly fromTimeMs: number;
   /** 0 = until now. */
   readonly untilTimeMs: number;
@@ -115,17 +128,19 @@ export class SearchTables {
   }
 
   /**
-   * All or nothing: a part that is put twice is found twice, and nothing else comes of it. Of `stale` blocks the new
-   * parts alone stay.
+   * All or nothing: a part that is put twice is found twice, and nothing else comes of it. False = nothing, because the
+   * index was emptied since the step began, and would never get the rows before these.
    */
-  async put(
-    parts: readonly IndexedPart[],
-    through: readonly IndexedThrough[],
-    stale: readonly IndexedBlock[],
-  ): Promise<void> {
-    await this.#database.session(
+  put({ parts, through, stale, continued }: IndexedStep): Promise<boolean> {
+    return this.#database.session(
       (session) =>
         inTransaction(session, async () => {
+          // From here on `clear` waits.
+          const kept = await session.run(
+            `select from ${SCHEMA}.conversations where conversation_id = any($1::uuid[])`,
+            [continued.map(encodeUuid)],
+          );
+          if (kept.length < continued.length) return false;
           if (stale.length > 0) await this.#removeBlocks(session, stale);
           if (parts.length > 0) await this.#putParts(session, parts);
           await session.run(
@@ -145,6 +160,7 @@ export class SearchTables {
               ),
             ],
           );
+          return true;
         }),
       AbortSignal.timeout(WRITE_MS_MAX),
     );
@@ -178,8 +194,7 @@ export class SearchTables {
        )
        insert into ${SCHEMA}.parts
        select conversation_id, block, min(first_sequence), max(last_sequence), min(first_at), max(last_at),
-         array(select distinct stem from gone other, unnest(other.stems) stem
-           where other.conversation_id = gone.conversation_id and other.block = gone.block order by stem)
+         ${joined('stems')}, case when every(long_stems is not null) then ${joined('long_stems')} end
        from gone group by conversation_id, block`,
       [JSON.stringify(blocks)],
     );
@@ -187,7 +202,7 @@ export class SearchTables {
 
   /** Those whose last message is newest come first. */
   async find(query: PartsQuery): Promise<readonly FoundPart[]> {
-    const { conversations, stems, fromTimeMs, untilTimeMs, after, limit } = query;
+    const { conversations, stems, longStems, fromTimeMs, untilTimeMs, after, limit } = query;
     const ids = Array.from({ length: conversations.length / ID_BYTES }, (_, i) =>
       encodeUuid(conversations.subarray(i * ID_BYTES, (i + 1) * ID_BYTES)),
     );
@@ -198,6 +213,7 @@ export class SearchTables {
           where stems @> $1::integer[] and conversation_id = any($2::uuid[])
             and last_at >= $3 and first_at <= $4
             and (last_at, conversation_id, first_sequence) < ($5, $6, $7)
+            and (cardinality($9::integer[]) = 0 or long_stems is null or long_stems @> $9)
           order by last_at desc, conversation_id desc, first_sequence desc limit $8`,
         isRead: true,
       },
@@ -210,6 +226,7 @@ export class SearchTables {
         after === undefined ? LAST_ID : encodeUuid(after.conversation),
         after?.first ?? 0,
         limit,
+        longStems,
       ],
     );
     return rows.map((row) => ({
@@ -233,10 +250,10 @@ export class SearchTables {
     return { parts: Math.max(0, Number(row?.['parts'])), bytes: Number(row?.['bytes']) };
   }
 
-  /** Empties the index: all is read anew. */
+  /** Empties the index. Tables are locked in the order in which `put` uses them. */
   async clear(): Promise<void> {
     await this.#database.query(
-      { name: 'search_clear', text: `truncate ${SCHEMA}.parts, ${SCHEMA}.conversations` },
+      { name: 'search_clear', text: `truncate ${SCHEMA}.conversations, ${SCHEMA}.parts` },
       [],
     );
   }
@@ -248,6 +265,12 @@ export class SearchTables {
 
 const LAST_TIME = new Date(8_640_000_000_000_000);
 const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+
+/** SQL for all hashes in a column of the parts that are joined. */
+function joined(column: string): string {
+  return `array(select distinct stem from gone other, unnest(other.${column}) stem
+    where other.conversation_id = gone.conversation_id and other.block = gone.block order by stem)`;
+}
 
 function blockOf({ conversation, block }: IndexedBlock): object {
   return { conversation_id: encodeUuid(conversation), block };
@@ -261,7 +284,9 @@ function rowOf(part: IndexedPart): object {
     last_sequence: part.last,
     first_at: new Date(part.firstTimeMs),
     last_at: new Date(part.lastTimeMs),
-    stems: part.stems,
+    // PostgreSQL reads its own form of arrays faster than that of JSON.
+    stems: `{${part.stems.join()}}`,
+    long_stems: `{${part.longStems.join()}}`,
   };
 }
 

@@ -3,6 +3,8 @@
  * of conversations share words, and how often one occurs, but no word.
  */
 import { createHmac } from 'node:crypto';
+import { isLongStem } from '../../core/message-words.ts';
+import type { HashedStems } from './contract.ts';
 
 /** Most words that people write are among so many: making a hash costs a hundred times a look. */
 const KEPT_MAX = 200_000;
@@ -25,7 +27,16 @@ export class StemHashes {
     return made;
   }
 
-  all(stems: Iterable<string>): number[] {
-    return [...new Set(Array.from(stems, (stem) => this.of(stem)))].sort((a, b) => a - b);
+  all(stems: Iterable<string>): HashedStems {
+    const short: number[] = [];
+    const long: number[] = [];
+    for (const stem of stems) (isLongStem(stem) ? long : short).push(this.of(stem));
+    return { stems: rising(short), longStems: rising(long) };
   }
+}
+
+/** Their order tells nothing of the text. */
+function rising(hashes: readonly number[]): number[] {
+  const sorted = new Int32Array(hashes).sort();
+  return [...sorted].filter((hash, i) => hash !== sorted[i - 1]);
 }

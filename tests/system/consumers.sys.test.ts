@@ -60,6 +60,15 @@ describe('workers that share shards', () => {
     assert.equal(new Set([...left, ...taken]).size, SHARDS);
   });
 
+  it('a position that was forgotten is not saved again by who was at work with it', async () => {
+    const one = await worker('one');
+    await one.hold();
+    await one.save([at(3, 77)]);
+    await one.forget();
+    await assert.rejects(one.save([at(3, 78)]), NotHeld);
+    assert.equal((await one.hold())[3], 3);
+  });
+
   it('within 10 s the shards of one that died are another’s, where it was', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
     for (const each of [one, two, one, two]) await each.hold();

@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { after, before, describe, it } from 'mocha';
+import { after, before, beforeEach, describe, it } from 'mocha';
+import { Database } from '../../services/identity/adapters/database.ts';
+import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
+import { SearchTables } from '../../services/search/search-tables.ts';
+import { IdentityBench } from './identity-bench.ts';
 import { until } from './life-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -119,5 +123,68 @@ describe('searching messages', function () {
     parley('search', 'rebuild');
     await isFound('strassenfest', 89);
     await until(() => parley('search', 'status').startsWith('complete'), 'complete', 30_000);
+  });
+});
+
+describe('the tables of the index', function () {
+  this.timeout(120_000);
+  const conversation = new Uint8Array(16).fill(5);
+  const bench = new IdentityBench();
+  let target: DatabaseTarget;
+  let tables: SearchTables;
+
+  before(async () => {
+    await bench.start();
+    target = await bench.newDatabase();
+    tables = new SearchTables(new Database({ target, poolMax: 1 }));
+    await tables.prepare();
+  });
+  beforeEach(() => tables.clear());
+  after(async () => {
+    await tables.stop();
+    await bench.stop();
+  });
+
+  /** Each message has the same short stem, and its sequence as a long one. */
+  function put(sequence: number): Promise<boolean> {
+    const place = { first: sequence, last: sequence, firstTimeMs: sequence, lastTimeMs: sequence };
+    return tables.put({
+      parts: [{ conversation, block: 0, ...place, stems: [-1], longStems: [sequence] }],
+      through: [{ conversation, epoch: 1, through: sequence, changesThrough: sequence }],
+      stale: [],
+      continued: sequence === 1 ? [] : [conversation],
+    });
+  }
+
+  async function found(...longStems: number[]): Promise<readonly string[]> {
+    const all = { fromTimeMs: 0, untilTimeMs: 0, after: undefined, limit: 10 };
+    const parts = await tables.find({
+      conversations: conversation,
+      stems: [-1],
+      longStems,
+      ...all,
+    });
+    return parts.map(({ first, last }) => `${first}-${last}`);
+  }
+
+  it('long stems tell apart what begins alike, also in parts that were joined', async () => {
+    for (const sequence of [1, 2]) await put(sequence);
+    assert.deepEqual([await found(), await found(1)], [['2-2', '1-1'], ['1-1']]);
+    for (let sequence = 3; sequence <= 9; sequence++) await put(sequence);
+    assert.deepEqual([await found(1, 8), await found(9), await found(10)], [['1-8'], ['9-9'], []]);
+  });
+
+  it('a part whose long stems are not known is named for all of them', async () => {
+    await put(1);
+    await bench.sql(target, 'update parley_search.parts set long_stems = null');
+    for (let sequence = 2; sequence <= 8; sequence++) await put(sequence);
+    assert.deepEqual(await found(1), ['1-8']);
+  });
+
+  it('once emptied they take no later rows of a conversation without its first', async () => {
+    assert.equal(await put(1), true);
+    await tables.clear();
+    assert.equal(await put(2), false);
+    assert.equal((await tables.through([conversation])).size, 0);
   });
 });

@@ -3,8 +3,8 @@
  * Words of messages as people look for them: without case and accents, by their beginnings, and letter by letter where a
  * language writes no spaces. The index and the answer read texts alike, so both stand here.
  *
- * The index knows of each word only its stems: its first 2, 3 and 5 letters, or the word itself if it has one letter.
- * What it finds is therefore read, and judged by `placesOf`.
+ * The index knows of each word only its stems: its first 2, 3, 5, 7 and 9 letters, or the word itself if it has one
+ * letter. What it finds is therefore read, and judged by `placesOf`.
  */
 import { folded } from './search-words.ts';
 
@@ -20,7 +20,11 @@ const WORD = new RegExp(
 const IS_RUN = new RegExp(`^${RUN}`, 'u');
 /** A letter with the marks that belong to it. */
 const LETTERS = /.[\p{M}ﾞﾟ]*/gsu;
-const STEM_LETTERS = [2, 3, 5] as const;
+const STEM_LETTERS = [9, 7, 5, 3, 2] as const;
+/** Parts are looked up by stems up to this length. Longer ones only tell apart what these lead to. */
+const SHORT_LETTERS_MAX = 5;
+/** What WORD finds in a text of ASCII in lower case, several times as fast. */
+const PLAIN_WORD = /[a-z0-9]+/g;
 /** Letters that people write as two where their keyboard lacks them. Without their points they are found as well. */
 export const AS_TWO: Readonly<Record<string, string>> = {
   ä: 'ae',
@@ -128,6 +132,10 @@ export function senderStem(userId: string): string {
   return ` ${userId}`;
 }
 
+export function isLongStem(stem: string): boolean {
+  return stem.length > SHORT_LETTERS_MAX && !stem.startsWith(' ');
+}
+
 /** Adds the stems of a message, by which queries for its words, sender and kind find it. */
 export function addStems(message: Searched, stems: Set<string>): void {
   if (message.content?.message === undefined) return;
@@ -138,11 +146,14 @@ export function addStems(message: Searched, stems: Set<string>): void {
 
 /** The stems of a text, each once. */
 export function stemsIn(text: string, stems: Set<string> = new Set()): Set<string> {
+  if (IS_ASCII.test(text)) {
+    for (const plain of text.toLowerCase().match(PLAIN_WORD) ?? []) addPlain(plain, stems);
+    return stems;
+  }
   for (const [found] of text.matchAll(WORD)) {
     const plain = plainWord(found);
     if (plain !== undefined) {
-      if (plain.length === 1) stems.add(plain);
-      for (const count of STEM_LETTERS) if (plain.length >= count) stems.add(plain.slice(0, count));
+      addPlain(plain, stems);
       continue;
     }
     const { letters, isUnspaced, asTwo } = wordOf(found);
@@ -159,6 +170,17 @@ export function stemsIn(text: string, stems: Set<string> = new Set()): Set<strin
   return stems;
 }
 
+function addPlain(word: string, stems: Set<string>): void {
+  if (word.length === 1) stems.add(word);
+  for (const count of STEM_LETTERS) {
+    if (word.length < count) continue;
+    const { size } = stems;
+    // A stem that is there came with all shorter ones.
+    if (stems.add(word.slice(0, count)).size === size) return;
+  }
+}
+
+/** The longest first. */
 function stemsOf(letters: readonly string[]): string[] {
   return STEM_LETTERS.filter((count) => letters.length >= count).map((count) =>
     letters.slice(0, count).join(''),
@@ -176,7 +198,9 @@ export function wantedIn(query: string): WantedWords {
       for (const [i, letter] of letters.slice(0, -1).entries())
         stems.add(letter + (letters[i + 1] ?? ''));
     // The longest says what the shorter ones say.
-    else stems.add(stemsOf(letters).at(-1) ?? '');
+    else
+      for (const some of [letters.slice(0, SHORT_LETTERS_MAX), letters])
+        stems.add(stemsOf(some)[0] ?? '');
   return { words, stems: [...stems] };
 }
 
