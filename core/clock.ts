@@ -17,7 +17,7 @@ export interface Timer {
 export interface Timers {
   /** Runs `fire` once after at least `delayMs`. Does not keep the process alive by itself. */
   after(delayMs: number, fire: () => void): Timer;
-  /** Runs `fire` every `periodMs` until cancelled. Missed periods are not made up for. */
+  /** Runs `fire` every `periodMs` until cancelled. The first period may be shorter; missed ones are not made up for. */
   every(periodMs: number, fire: () => void): Timer;
   /** Runs `fire` in a later turn of the loop, before any timer. */
   soon(fire: () => void): void;
@@ -29,6 +29,18 @@ export interface Random {
   /** Uniform in [0, 1). */
   unit(): number;
 }
+
+/**
+ * How long to wait for the next look of a kind that comes each `periodMs`: until a round time, at which the thread's
+ * other timers fire as well.
+ */
+export function untilRoundMs(clock: Pick<Clock, 'monotonicMs'>, periodMs: number): number {
+  const leftMs = Math.ceil(periodMs - (clock.monotonicMs() % periodMs));
+  // The timer of this very look may have fired a little early.
+  return leftMs <= EARLY_MS_MAX ? leftMs + periodMs : leftMs;
+}
+
+const EARLY_MS_MAX = 2;
 
 /**
  * Stamps of rows rise, except when a clock that ran ahead is put right. If it was ahead by more than this,

@@ -1,5 +1,6 @@
 /** Bots without a connection, on a node: its share of telling them, from the first one on. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { untilRoundMs } from '../core/clock.ts';
 import { toParleyError } from '../core/errors.ts';
 import { encodeId, parseId } from '../core/ids.ts';
 import type { Logger, MetricSample } from '../core/observe.ts';
@@ -67,19 +68,22 @@ export class Bots {
   }
 
   #ask(): void {
-    this.#asking = setTimeout(() => {
-      Promise.all([this.#posters(), this.#calledBots()]).then(
-        ([posters, called]) => {
-          if (this.#isStopped) return;
-          if (posters.length + called.length > 0) this.#start();
-          else this.#ask();
-        },
-        // The accounts are away.
-        () => {
-          if (!this.#isStopped) this.#ask();
-        },
-      );
-    }, FIRST_ASKED_MS).unref();
+    this.#asking = setTimeout(
+      () => {
+        Promise.all([this.#posters(), this.#calledBots()]).then(
+          ([posters, called]) => {
+            if (this.#isStopped) return;
+            if (posters.length + called.length > 0) this.#start();
+            else this.#ask();
+          },
+          // The accounts are away.
+          () => {
+            if (!this.#isStopped) this.#ask();
+          },
+        );
+      },
+      untilRoundMs(REAL_CLOCK, FIRST_ASKED_MS),
+    ).unref();
   }
 
   #start(): void {

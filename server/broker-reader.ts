@@ -21,6 +21,7 @@ import type { StatusBoard } from '../services/events/status-recorder.ts';
 import type { UserChats } from '../services/bots/contract.ts';
 import type { Conversations } from '../services/push/contract.ts';
 import { LeadersBoard } from './leaders-board.ts';
+import { MainStores } from './main-stores.ts';
 
 type Page<Req, Res> = (
   key: Uint8Array,
@@ -223,7 +224,9 @@ export class BrokerReader {
   #journal(wanted: { readonly withRows?: boolean }): Journal {
     const journal = this.#asker('Link.Journal', link.JournalQuerySchema, link.JournalAnswerSchema);
     const stored = this.#asker('Link.Stored', link.StoredQuerySchema, link.StoredAnswerSchema);
+    const stores = this.#stores;
     return {
+      ...(stores instanceof MainStores ? { listen: (heard) => stores.listen(heard) } : {}),
       changes: (shard, after) => journal(settingsKey(shard), { shard, after, ...wanted }),
       stored: (shard, after) => stored(settingsKey(shard), { shard, after }),
     };

@@ -20,6 +20,7 @@ import { createServer, Socket } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
+import type { Timer } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { clientConfig } from '../services/identity/adapters/database-target.ts';
 import { accountFor, giveTo, type RunAs } from './postgres-account.ts';
@@ -45,6 +46,7 @@ import {
   untilNobodyListens,
   waitUntil,
 } from './postmaster.ts';
+import { REAL_TIMERS } from './real-time.ts';
 import { Secret } from './secret.ts';
 
 /** What a client needs to connect. `host` is a directory (unix socket) or 127.0.0.1. */
@@ -100,7 +102,7 @@ export class EmbeddedPostgres {
   #listen: Listen | undefined;
   #pid: number | undefined;
   #guard: ChildProcess | undefined;
-  #watch: NodeJS.Timeout | undefined;
+  #watch: Timer | undefined;
   #reviving: Promise<void> | undefined;
   #isStopping = false;
 
@@ -140,15 +142,14 @@ export class EmbeddedPostgres {
     await makeCluster({ initdb, clusterDir, password: password.reveal(), runAs: this.#runAs });
     const connection = await this.#run(password);
     await ensureDatabase(connection);
-    this.#watch = setInterval(() => this.#check(), WATCH_PERIOD_MS);
-    this.#watch.unref();
+    this.#watch = REAL_TIMERS.every(WATCH_PERIOD_MS, () => this.#check());
     return connection;
   }
 
   /** Ends it within the deadline. Idempotent. Clients should have left before. */
   async stop(deadlineMs: number = STOP_DEADLINE_MS): Promise<void> {
     this.#isStopping = true;
-    clearInterval(this.#watch);
+    this.#watch?.cancel();
     await this.#reviving;
     const pid = this.#pid;
     this.#pid = undefined;

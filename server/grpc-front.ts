@@ -11,7 +11,7 @@ import type { IdentityService } from '../services/identity/contract.ts';
 import { BrokerReader } from './broker-reader.ts';
 import type { Config } from './config-table.ts';
 import { IdentityGateway } from './identity-port.ts';
-import { mainStores, type MainStoresParts } from './main-stores.ts';
+import { MainStores, type MainStoresParts } from './main-stores.ts';
 import { REAL_CLOCK, REAL_TIMERS } from './real-time.ts';
 import { sendingParts } from './sending-parts.ts';
 import { startTelemetry } from './telemetry.ts';
@@ -35,7 +35,7 @@ const PROTO_DIR = fileURLToPath(new URL('../proto', import.meta.url));
 
 export async function grpcFront(parts: GrpcFrontParts): Promise<GrpcFront> {
   const { config, log, cluster, identity } = parts;
-  const stores = mainStores(parts, {
+  const stores = new MainStores(parts, {
     row: (conversation, head) => subscriptions.pushed(conversation, head),
     resync: () => subscriptions.resync(),
   });

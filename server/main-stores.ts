@@ -26,24 +26,41 @@ interface Told {
 
 const NOTHING: Told = { row: () => undefined, resync: () => undefined };
 
-/** They are not started yet. */
-export function mainStores(parts: MainStoresParts, told: Told = NOTHING): Stores {
-  const { cluster, log, nodes, port, connectStore } = parts;
-  return new Stores({
-    connect: nodes.map((node, i) =>
-      linkSource(i === 0 ? port : undefined, (further) => connectStore(further, node)),
-    ),
-    shardCount: cluster.shards,
-    clock: REAL_CLOCK,
-    timers: REAL_TIMERS,
-    log,
-    pushed: (kind, at, slab) => {
-      if (kind === RECORD.row) told.row(idAt(slab, at), positionAt(slab, at));
-      else if (kind === RECORD.resync) told.resync();
-    },
-    slabDone: () => undefined,
-    connected: (_, isFirst) => {
-      if (!isFirst) told.resync();
-    },
-  });
+export class MainStores extends Stores {
+  readonly #listeners: Set<() => void>;
+
+  /** They are not started yet. */
+  constructor(parts: MainStoresParts, told: Told = NOTHING) {
+    const { cluster, log, nodes, port, connectStore } = parts;
+    const listeners = new Set<() => void>();
+    const stirred = (): void => {
+      for (const heard of listeners) heard();
+    };
+    super({
+      connect: nodes.map((node, i) =>
+        linkSource(i === 0 ? port : undefined, (further) => connectStore(further, node)),
+      ),
+      shardCount: cluster.shards,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log,
+      pushed: (kind, at, slab) => {
+        if (kind === RECORD.row) told.row(idAt(slab, at), positionAt(slab, at));
+        else if (kind === RECORD.resync) told.resync();
+        if (kind === RECORD.progress || kind === RECORD.resync) stirred();
+      },
+      slabDone: () => undefined,
+      connected: (_, isFirst) => {
+        if (!isFirst) told.resync();
+        stirred();
+      },
+    });
+    this.#listeners = listeners;
+  }
+
+  /** Until the answer is called, `heard` is whenever a store tells that a shard has moved on: five times a second. */
+  listen(heard: () => void): () => void {
+    this.#listeners.add(heard);
+    return () => void this.#listeners.delete(heard);
+  }
 }

@@ -13,6 +13,7 @@ import {
   type Worker,
 } from 'node:worker_threads';
 import { FEATURE_LEVEL } from '../broker/conversation/features.ts';
+import type { Timer } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Logger, MetricSample } from '../core/observe.ts';
@@ -45,7 +46,7 @@ import { LateAccounts } from './late-accounts.ts';
 import { NodeSettings } from './live/node-settings.ts';
 import { startMedia, type MediaHouse } from './media/media-house.ts';
 import { laterMedia } from './media/later-media.ts';
-import { mainStores, type MainStoresParts } from './main-stores.ts';
+import { MainStores, type MainStoresParts } from './main-stores.ts';
 import { MetricsPage, toldInTime } from './metrics.ts';
 import { gatewayOptions, storeOptions, storesFor } from './node-options.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from './real-time.ts';
@@ -99,7 +100,7 @@ export class ParleyNode {
   /** Set once the node serves requests. */
   #served: Addresses | undefined;
   readonly #startTimeMs = REAL_CLOCK.nowMs();
-  #sweep: NodeJS.Timeout | undefined;
+  #sweep: Timer | undefined;
   #starting: Promise<void> | undefined;
   #isStopping = false;
 
@@ -260,7 +261,7 @@ export class ParleyNode {
     this.#grpc = await this.#startGrpc(cluster);
     const { stores } = this.#grpc;
     this.#media = await startMedia(config, { secret: this.#keyFile?.secret, stores, log });
-    this.#sweep = setInterval(() => this.#accountNews.look(), SWEEP_MS).unref();
+    this.#sweep = REAL_TIMERS.every(SWEEP_MS, () => this.#accountNews.look());
     this.#accountNews.look();
     this.#operated.watchGateways((others) => gateway.calls.others(others));
     return addressesOf(this.#parts.config, ports, this.#grpc.port);
@@ -271,7 +272,7 @@ export class ParleyNode {
     if (this.#isStopping) return;
     this.#isStopping = true;
     await this.#starting;
-    clearInterval(this.#sweep);
+    this.#sweep?.cancel();
     this.#operated.stop();
     this.#backups?.stop();
     const { config, log } = this.#parts;
@@ -444,7 +445,7 @@ export class ParleyNode {
     if (this.#grpc !== undefined) return this.#grpc.stores;
     const parts = await this.#storesParts(cluster);
     if (this.#stores === undefined) {
-      this.#stores = mainStores(parts);
+      this.#stores = new MainStores(parts);
       this.#stores.start();
     }
     return this.#stores;

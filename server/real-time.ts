@@ -14,12 +14,17 @@ export const REAL_RANDOM: Random = {
   unit: () => randomBytes(4).readUInt32LE(0) / 2 ** 32,
 };
 
+/** Timers with a shorter period belong to work under way, or to elections. */
+const IN_STEP_MS_MIN = 100;
+const STEP_MS_MAX = 1_000;
+
 export const REAL_TIMERS: Timers = {
   after(delayMs, fire): Timer {
     const timer = setTimeout(fire, delayMs).unref();
     return { cancel: () => clearTimeout(timer) };
   },
   every(periodMs, fire): Timer {
+    if (periodMs >= IN_STEP_MS_MIN) return inStep(periodMs, fire);
     const timer = setInterval(fire, periodMs).unref();
     return { cancel: () => clearInterval(timer) };
   },
@@ -27,6 +32,24 @@ export const REAL_TIMERS: Timers = {
     setImmediate(fire);
   },
 };
+
+/**
+ * Fires at round times of the monotonic clock, so that the timers of a thread wake it together: being woken costs an
+ * idle thread more than what it then does. The first period is shorter for that, by less than a second.
+ */
+function inStep(periodMs: number, fire: () => void): Timer {
+  const nowMs = performance.now();
+  let dueMs = nowMs + periodMs - (nowMs % Math.min(periodMs, STEP_MS_MAX));
+  let timer = setTimeout(fired, Math.ceil(dueMs - nowMs)).unref();
+  function fired(): void {
+    const atMs = performance.now();
+    // A timer may fire a little early, and one that is late makes up for nothing.
+    dueMs += periodMs * Math.max(1, Math.round((atMs - dueMs) / periodMs) + 1);
+    timer = setTimeout(fired, Math.ceil(dueMs - atMs)).unref();
+    fire();
+  }
+  return { cancel: () => clearTimeout(timer) };
+}
 
 /** Waited on without ever being notified, so that every wait ends by its timeout. */
 const NEVER = new Int32Array(new SharedArrayBuffer(4));

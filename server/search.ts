@@ -79,6 +79,7 @@ export class Search implements SearchPort, SearchHandlers {
           await this.#positions.prepare();
         },
         hold: () => this.#positions.hold(),
+        holdAsBefore: () => this.#positions.holdAsBefore(),
         save: (positions) => this.#positions.save(positions),
         keep: () => this.#positions.keep(),
         release: () => this.#positions.release(),
@@ -123,7 +124,7 @@ export class Search implements SearchPort, SearchHandlers {
       'How long ago all was committed that can surely be found, in the shards of this node';
     const rested = 'Time in which the index of messages gave way to sends';
     return [
-      gauge('parley_search_lag_seconds', lag, lagMs / 1000),
+      gauge('parley_search_lag_seconds', lag, this.#follower.isCalm ? 0 : lagMs / 1000),
       counter('parley_search_gave_way_seconds_total', rested, this.#way.restedMs / 1000),
     ];
   }

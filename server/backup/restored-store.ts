@@ -8,7 +8,7 @@ import { BrokerReader } from '../broker-reader.ts';
 import { readCluster } from '../cluster.ts';
 import type { Config } from '../config-table.ts';
 import { secretWrap } from '../key-wrap.ts';
-import { mainStores } from '../main-stores.ts';
+import { MainStores } from '../main-stores.ts';
 import { storeOptions } from '../node-options.ts';
 import { REAL_RANDOM } from '../real-time.ts';
 import { transferred } from '../rpc.ts';
@@ -67,7 +67,7 @@ export class RestoredStore {
       calls.connect(transferred(port));
     const { port1: port, port2 } = new MessageChannel();
     await connectStore(port2);
-    const stores = mainStores({ log, cluster, port, nodes: [config.nodeId], connectStore });
+    const stores = new MainStores({ log, cluster, port, nodes: [config.nodeId], connectStore });
     stores.start();
     return new RestoredStore({ shards: cluster.shards, stores, calls, worker });
   }

@@ -10,6 +10,11 @@ import type { JournalAnswer, StoredAnswer } from '../../proto/gen/parley/broker/
 export interface Journal {
   changes(shard: number, after: number): Promise<Plain<JournalAnswer>>;
   stored(shard: number, after: Uint8Array): Promise<Plain<StoredAnswer>>;
+  /**
+   * `heard` is called soon after any shard may have changed, until the answer is called. That is a hint: it may be
+   * lost. Absent = only asking tells.
+   */
+  listen?(heard: () => void): () => void;
 }
 
 export interface ShardPosition {
@@ -31,6 +36,8 @@ export interface Positions {
    * shard in which the consumer has not begun, its number alone.
    */
   hold(): Promise<readonly (ShardPosition | number)[]>;
+  /** Cheaper than `hold`, and in its place if it answers true: nobody else is there, and nothing was forgotten. */
+  holdAsBefore?(): Promise<boolean>;
   /** Rejects with NotHeld if another worker has one of the shards by now: then nothing is moved. */
   save(positions: readonly ShardPosition[]): Promise<void>;
   /** Keeps what this worker holds while it is busy with it. */

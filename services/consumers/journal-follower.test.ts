@@ -42,10 +42,31 @@ class Counted implements Journal {
   stored: Journal['stored'] = () => Promise.reject(new ParleyError('INVARIANT', 'not asked for'));
 }
 
+/** Says when something has changed, as the broker does. */
+class Telling extends Counted {
+  asked = 0;
+  heard: (() => void) | undefined;
+
+  constructor(...heads: number[]) {
+    super(...heads);
+    const { changes } = this;
+    this.changes = (shard, after) => {
+      this.asked++;
+      return changes(shard, after);
+    };
+  }
+
+  listen(heard: () => void): () => void {
+    this.heard = heard;
+    return () => (this.heard = undefined);
+  }
+}
+
 class Held implements Positions {
   readonly saved = new Map<number, ShardPosition>();
   shards: readonly number[];
   isLost = false;
+  isAsBefore = true;
 
   constructor(...shards: number[]) {
     this.shards = shards;
@@ -55,6 +76,7 @@ class Held implements Positions {
   release = (): Promise<void> => Promise.resolve();
   hold = (): Promise<readonly (ShardPosition | number)[]> =>
     Promise.resolve(this.shards.map((shard) => this.saved.get(shard) ?? shard));
+  holdAsBefore = (): Promise<boolean> => Promise.resolve(this.isAsBefore);
   save = (positions: readonly ShardPosition[]): Promise<void> => {
     if (this.isLost) return Promise.reject(new NotHeld('another has it'));
     for (const one of positions) this.saved.set(one.shard, one);
@@ -74,7 +96,7 @@ class Taker implements Consumer {
         this.taken.push(...conversations.map((id) => `${shard}:${id[15]}`));
     return Promise.resolve(this.failing);
   };
-  rested = (): Promise<number> => Promise.resolve(100);
+  rested: Consumer['rested'] = () => Promise.resolve(100);
   isVoid = (): Promise<void> => Promise.resolve();
 }
 
@@ -142,5 +164,80 @@ describe('following the journals', () => {
     journal.heads[0] = 11;
     await time.advance(500);
     assert.deepEqual(taker.taken, ['0:11']);
+  });
+});
+
+describe('following journals in which nothing happens', () => {
+  async function calm(): Promise<readonly [Telling, Taker, Held, VirtualTime]> {
+    const [journal, taker, positions] = [new Telling(1, 1), new Taker(), new Held(0)];
+    const time = follow(journal, positions, taker);
+    await time.advance(3010);
+    journal.asked = 0;
+    return [journal, taker, positions, time];
+  }
+
+  it('shards are left alone, while the consumer has its rounds and the leases are kept', async () => {
+    const [journal, taker, positions, time] = await calm();
+    const rounds: boolean[] = [];
+    let renewed = 0;
+    taker.rested = (isComplete) => {
+      rounds.push(isComplete);
+      return Promise.resolve(500);
+    };
+    positions.holdAsBefore = () => Promise.resolve(++renewed > 0);
+    await time.advance(10_000);
+    assert.equal(journal.asked, 0);
+    assert.equal(renewed, 5);
+    assert.ok(rounds.length >= 20 && !rounds.includes(true), String(rounds));
+  });
+
+  it('a change is taken at once when it is told, and the next ones without being told', async () => {
+    const [journal, taker, , time] = await calm();
+    journal.heads[0] = 2;
+    journal.heard?.();
+    await time.settle();
+    assert.deepEqual(taker.taken, ['0:2']);
+    journal.heads[0] = 3;
+    await time.advance(100);
+    assert.deepEqual(taker.taken, ['0:2', '0:3']);
+  });
+
+  it('so is one that is told while the consumer is at its own work', async () => {
+    const [journal, taker, , time] = await calm();
+    taker.rested = () => {
+      taker.rested = () => Promise.resolve(60_000);
+      journal.heads[0] = 2;
+      journal.heard?.();
+      return Promise.resolve(60_000);
+    };
+    await time.advance(250);
+    assert.deepEqual(taker.taken, ['0:2']);
+  });
+
+  it('one whose hint is lost is taken within half a minute', async () => {
+    const [journal, taker, , time] = await calm();
+    journal.heads[0] = 2;
+    await time.advance(30_000);
+    assert.deepEqual(taker.taken, ['0:2']);
+  });
+
+  it('a shard that comes from another worker is looked at without a hint', async () => {
+    const [, taker, positions, time] = await calm();
+    positions.saved.set(1, { shard: 1, epoch: 1, position: 0, walked: undefined, isWhole: true });
+    positions.shards = [0, 1];
+    positions.isAsBefore = false;
+    await time.advance(2000);
+    assert.deepEqual(taker.taken, ['1:1']);
+  });
+
+  it('what could not be taken comes again without a hint', async () => {
+    const [journal, taker, , time] = await calm();
+    taker.failing.add(0);
+    journal.heads[0] = 2;
+    journal.heard?.();
+    await time.advance(5000);
+    taker.failing.clear();
+    await time.advance(100);
+    assert.deepEqual(taker.taken, ['0:2']);
   });
 });

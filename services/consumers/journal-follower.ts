@@ -3,9 +3,11 @@
  * position moves only when the consumer has taken everything below it: after a crash it is told some changes twice,
  * and none never.
  *
+ * Shards in which nothing happens are seldom asked: the journal says when they are worth it again.
+ *
  * While the database is away nothing is kept here. What is missing is read from the broker when it is back.
  */
-import type { Clock, Timer, Timers } from '../../core/clock.ts';
+import { untilRoundMs, type Clock, type Timer, type Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { decodeUuid, encodeUuid, rawIdsIn } from '../../core/ids.ts';
 import type { Logger } from '../../core/observe.ts';
@@ -39,6 +41,12 @@ interface Look {
   readonly hasMore: boolean;
 }
 
+/** What came of a look at all shards. */
+interface Followed {
+  readonly isComplete: boolean;
+  readonly hasMore: boolean;
+}
+
 /** A question to a shard. */
 interface Asked {
   readonly position: ShardPosition | undefined;
@@ -51,6 +59,12 @@ interface Asked {
 const LOOK_MS_MAX = 200;
 /** After a failure, and while this worker holds nothing. */
 const AGAIN_MS: number = RENEW_MS;
+/** When the journal has told of nothing for so long, and all is taken, rounds leave the shards alone. */
+const CALM_AFTER_MS = 2_000;
+/** They are asked so often even then, for a hint may be lost. */
+const CALM_LOOK_MS = 30_000;
+const CALM_STEP_MS = 250;
+const NOT_LOOKED: Followed = { isComplete: false, hasMore: false };
 /** Above every index: asked for what changed above it, a shard answers with where it is. */
 const NOW = Number.MAX_SAFE_INTEGER;
 
@@ -62,6 +76,11 @@ export class JournalFollower {
   /** Why shards could not be read. */
   readonly #away = new Map<number, string>();
   #renewMs = -Infinity;
+  /** When the journal last told of something, and when the last look began. */
+  #heardMs = 0;
+  #lookedMs = 0;
+  #isCalm = false;
+  #unlisten: (() => void) | undefined;
   #isStopped = false;
   #wake: () => void = () => undefined;
   /** The last failure, which is logged once. */
@@ -80,14 +99,31 @@ export class JournalFollower {
     return this.#isStopped;
   }
 
+  /** All is taken, and the journal has told of nothing since. */
+  get isCalm(): boolean {
+    return this.#isCalm;
+  }
+
   start(): void {
+    const { journal, clock } = this.#parts;
+    this.#heardMs = clock.monotonicMs();
+    this.#unlisten ??= journal.listen?.(() => this.#heard());
     this.#tasks.run(this.#parts.name, () => this.#run());
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#unlisten?.();
     this.#wake();
     await this.#tasks.stop();
+  }
+
+  /** A busy consumer keeps its own pace. */
+  #heard(): void {
+    this.#heardMs = this.#parts.clock.monotonicMs();
+    if (!this.#isCalm) return;
+    this.#isCalm = false;
+    this.#wake();
   }
 
   async #run(): Promise<void> {
@@ -107,6 +143,7 @@ export class JournalFollower {
         }
       } catch (thrown) {
         this.#renewMs = -Infinity;
+        this.#isCalm = false;
         if (!(thrown instanceof NotHeld) && !this.#isStopped)
           this.#failed(toParleyError(thrown).message);
       }
@@ -133,25 +170,51 @@ export class JournalFollower {
     });
   }
 
-  /** One look at each shard. Returns how long to wait before the next round. */
+  /** One look at each shard, unless all is calm. Returns how long to wait before the next round. */
   async #round(): Promise<number> {
     const { consumer, clock } = this.#parts;
     const beganMs = clock.nowMs();
     await this.#hold();
     if (this.#held.size === 0) return AGAIN_MS;
+    const isSkipped = this.#isCalm && clock.monotonicMs() - this.#lookedMs < CALM_LOOK_MS;
+    const { isComplete, hasMore } = isSkipped ? NOT_LOOKED : await this.#follow();
+    if (this.#isStopped) return 0;
+    const wasCalm = this.#isCalm;
+    const restMs = await consumer.rested(isComplete, beganMs);
+    if (hasMore || restMs === 0 || wasCalm !== this.#isCalm) return 0;
+    // What the consumer took off for this round does not move the next one from its round time.
+    return wasCalm ? untilRoundMs(clock, Math.ceil(restMs / CALM_STEP_MS) * CALM_STEP_MS) : restMs;
+  }
+
+  async #follow(): Promise<Followed> {
+    this.#isCalm = false;
+    this.#lookedMs = this.#parts.clock.monotonicMs();
+    // An answer to an earlier round may be older than the last hint.
+    const isFresh = this.#asked.size === 0;
     const looks = await this.#look();
     const failed = await this.#take(looks);
-    const isComplete =
-      looks.length === this.#held.size && failed.size === 0 && looks.every((one) => !one.hasMore);
-    if (this.#isStopped) return 0;
-    const restMs = await consumer.rested(isComplete, beganMs);
-    return looks.some(({ hasMore }) => hasMore) ? 0 : restMs;
+    const hasMore = looks.some((one) => one.hasMore);
+    const isComplete = looks.length === this.#held.size && failed.size === 0 && !hasMore;
+    this.#isCalm =
+      this.#unlisten !== undefined &&
+      isFresh &&
+      isComplete &&
+      looks.every(({ changes }) => changes.conversations.length === 0) &&
+      this.#lookedMs - this.#heardMs >= CALM_AFTER_MS;
+    return { isComplete, hasMore };
   }
 
   async #hold(): Promise<void> {
     const { positions, clock } = this.#parts;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#renewMs < RENEW_MS) return;
+    // Calm rounds come at round times, one of them a moment too soon.
+    if (nowMs - this.#renewMs < RENEW_MS - (this.#isCalm ? CALM_STEP_MS / 2 : 0)) return;
+    if (this.#isCalm && (await positions.holdAsBefore?.()) === true) {
+      this.#renewMs = nowMs;
+      return;
+    }
+    // Other shards or positions may come of it.
+    this.#isCalm = false;
     const held = await positions.hold();
     const before = new Map(this.#held);
     this.#held.clear();

@@ -142,6 +142,25 @@ export class SharedPositions implements Positions {
     );
   }
 
+  async holdAsBefore(): Promise<boolean> {
+    const { consumer, worker, shards } = this.#options;
+    const [row] = await this.#options.database.query(
+      {
+        name: 'consumer_hold_as_before',
+        text: `with seen as (
+            update ${SCHEMA}.workers set seen_until = clock_timestamp() + interval '${SEEN_MS} ms'
+            where consumer = $1 and worker = $2),
+          kept as (
+            update ${SCHEMA}.positions set held_until = clock_timestamp() + interval '${LEASE_MS} ms'
+            where consumer = $1 and holder = $2 and held_until > clock_timestamp() returning epoch)
+          select (select count(epoch) from kept) as begun, count(*) as others from ${SCHEMA}.workers
+          where consumer = $1 and worker <> $2 and seen_until > clock_timestamp()`,
+      },
+      [consumer, worker],
+    );
+    return Number(row?.['begun']) === shards && Number(row?.['others']) === 0;
+  }
+
   /** The consumer begins anew in this shard, or in all of them. Who held one cannot save its old position again. */
   async forget(shard?: number): Promise<void> {
     await this.#options.database.query(

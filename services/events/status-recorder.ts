@@ -2,7 +2,7 @@
  * Records who comes, goes or sets another status, while some group follows that topic: one server at a time asks the
  * leaders of the users' shards what has changed, and tells of each user at most once a minute.
  */
-import type { Clock, Timers } from '../../core/clock.ts';
+import { untilRoundMs, type Clock, type Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Positions } from '../consumers/contract.ts';
 import { Turns } from '../consumers/turns.ts';
@@ -63,7 +63,7 @@ export class StatusRecorder {
   start(): void {
     this.#turns.repeat(async () => {
       await this.round();
-      return ROUND_MS;
+      return untilRoundMs(this.#parts.clock, ROUND_MS);
     });
   }
 

@@ -2,7 +2,7 @@
  * Erases accounts, one step after the other, each of which may be done again: a killed server leaves an erasure to whichever
  * looks next. Everybody sees a deleted user from the first moment on (services/identity/erasing.ts).
  */
-import type { Clock, Timers } from '../../core/clock.ts';
+import { untilRoundMs, type Clock, type Timers } from '../../core/clock.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { AuditLog } from '../audit/contract.ts';
 import { Turns } from '../consumers/turns.ts';
@@ -56,7 +56,7 @@ export class Eraser {
     const { store, clock } = this.#parts;
     const nowMs = clock.nowMs();
     const claimed = await store.claim(nowMs, nowMs + LEASE_MS);
-    if (claimed === undefined) return LOOK_MS;
+    if (claimed === undefined) return untilRoundMs(clock, LOOK_MS);
     const step = new Step(claimed, store, clock);
     try {
       await this.#do(step);

@@ -71,7 +71,8 @@ const LOOK_MS = 50;
 const IDLE_LOOK_MS = 250;
 const NO_TARGETS_LOOK_MS = 1_000;
 const BUSY_MS = 10_000;
-const DUE_MS = 500;
+/** A little less than two idle looks, so that each second one is in time for it. */
+const DUE_MS = 490;
 const DUE_AT_ONCE = 256;
 /** Longer than a provider has to answer. If this worker dies, another one sends after this time. */
 const CLAIM_MS = 15_000;

@@ -2,7 +2,7 @@
  * The webhooks of one worker. All workers share them by leases: those of one that died are another's within 10 s, and
  * one that was held up may send an event a second time, under the same id.
  */
-import type { Clock, Random, Timers } from '../../core/clock.ts';
+import { untilRoundMs, type Clock, type Random, type Timers } from '../../core/clock.ts';
 import type { Logger, Metered, MetricSample } from '../../core/observe.ts';
 import { counter, gauge } from '../../core/observe.ts';
 import { RENEW_MS, type Positions } from '../consumers/contract.ts';
@@ -54,7 +54,7 @@ export class WebhookWorker implements Metered {
   start(): void {
     this.#turns.repeat(async () => {
       await this.#round();
-      return RENEW_MS;
+      return untilRoundMs(this.#parts.clock, RENEW_MS);
     });
   }
 

@@ -61,6 +61,10 @@ export class SegmentFiles {
     this.#reserve = new Preparation(disk, RESERVE, this.#failed);
   }
 
+  get isPreparing(): boolean {
+    return this.#spare.isRunning || this.#reserve.isRunning;
+  }
+
   /** Resolves when nothing is being prepared or removed. */
   get settled(): Promise<void> {
     const all = [this.#spare.settled, this.#reserve.settled, this.#discarded];

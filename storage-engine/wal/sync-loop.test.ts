@@ -363,3 +363,37 @@ describe('wal on real files', () => {
     }
   });
 });
+
+describe('the sync thread without work', () => {
+  it('wakes once a second, and marks the next frame as soon as ever', async () => {
+    const disk = new MemoryDisk({ random: seededRandom(1) });
+    let ticks = 0;
+    const writer = writerOver(disk, new VirtualTime(), OPTIONS.segmentBytes);
+    const tick = writer.tick.bind(writer);
+    writer.tick = () => {
+      ticks++;
+      tick();
+    };
+    const { port1, port2 } = new MessageChannel();
+    const [listener, timers] = [new Listener(), new VirtualTime()];
+    const wal = new RemoteWal(portOf(port1), listener);
+    const started = wal.start();
+    new SyncLoop({
+      port: portOf(port2),
+      writer,
+      timers,
+      exit: () => assert.fail('it ends'),
+    }).start();
+    await started;
+    await timers.advance(5000);
+    ticks = 0;
+    await timers.advance(10_000);
+    assert.equal(ticks, 10);
+    const synced = listener.next();
+    wal.submit(frameOf(1, 1));
+    await synced;
+    await timers.advance(2 * IDLE_MARK_MS);
+    assert.equal(ticks, 11);
+    await wal.close();
+  });
+});

@@ -47,6 +47,8 @@ interface SyncLoopParts {
 export const IDLE_MARK_MS = 50;
 /** Ticks between two looks at the disk's free space. */
 const SPACE_TICKS = 20;
+/** After so many ticks without work the thread wakes only to look at the free space, until work comes. */
+const REST_AFTER_TICKS = 40;
 
 export class SyncLoop {
   readonly #port: SyncPort<SyncReply, SyncRequest>;
@@ -57,6 +59,8 @@ export class SyncLoop {
   #isIdle = true;
   #isDone = false;
   #ticks = 0;
+  #idleTicks = 0;
+  #isResting = false;
   #flushed: ReadonlyMap<number, number> | undefined;
 
   constructor(parts: SyncLoopParts) {
@@ -71,7 +75,7 @@ export class SyncLoop {
     this.#guard(() => {
       this.#writer.start();
       this.#port.onMessage((message) => this.#guard(() => this.#receive(message)));
-      this.#timer = this.#timers.every(IDLE_MARK_MS, () => this.#guard(() => this.#tick()));
+      this.#setTimer();
       this.#port.post({ kind: 'started', isLow: this.#writer.isLow }, []);
     });
   }
@@ -83,11 +87,11 @@ export class SyncLoop {
         this.#writer.append(frameBody(message.frame));
         this.#isIdle = false;
         this.#port.post({ kind: 'synced', frame: message.frame }, [message.frame]);
-        return;
+        return this.#worked();
       case 'trim':
         // Finding the segments that may go takes time, so it waits for a tick between frames.
         this.#flushed = message.flushed;
-        return;
+        return this.#worked();
       case 'close':
         // This comes before `#stop`, so that a disk that fails now is still reported.
         this.#writer.close();
@@ -110,9 +114,28 @@ export class SyncLoop {
       this.#writer.trim(this.#flushed);
       this.#flushed = undefined;
     }
-    if (++this.#ticks % SPACE_TICKS !== 0) return;
-    if (this.#writer.checkSpace())
+    const isSpaceDue = ++this.#ticks % SPACE_TICKS === 0 || this.#isResting;
+    if (isSpaceDue && this.#writer.checkSpace())
       this.#port.post({ kind: 'space', isLow: this.#writer.isLow }, []);
+    // Files are prepared tick by tick.
+    if (this.#writer.isPreparing) this.#worked();
+    else if (++this.#idleTicks === REST_AFTER_TICKS) {
+      this.#isResting = true;
+      this.#setTimer();
+    }
+  }
+
+  #worked(): void {
+    this.#idleTicks = 0;
+    if (!this.#isResting) return;
+    this.#isResting = false;
+    this.#setTimer();
+  }
+
+  #setTimer(): void {
+    const periodMs = this.#isResting ? SPACE_TICKS * IDLE_MARK_MS : IDLE_MARK_MS;
+    this.#timer?.cancel();
+    this.#timer = this.#timers.every(periodMs, () => this.#guard(() => this.#tick()));
   }
 
   #guard(run: () => void): void {

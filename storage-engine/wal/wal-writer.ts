@@ -104,6 +104,11 @@ export class WalWriter {
     return this.#isLow;
   }
 
+  /** A file that is needed later waits for calls of `pace`. */
+  get isPreparing(): boolean {
+    return this.#files.isPreparing;
+  }
+
   /** Resolves when no file is being prepared or removed. */
   get settled(): Promise<void> {
     return this.#files.settled;

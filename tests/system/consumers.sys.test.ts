@@ -97,6 +97,25 @@ describe('workers that share shards', () => {
     assert.equal((await two.hold())[3], 3);
   });
 
+  it('one that is alone keeps all by one statement, until anything is not as before', async () => {
+    const one = await worker('one');
+    const all = (await shardsOf(one)).map((shard) => at(shard, 7));
+    await one.save(all);
+    for (let round = 0; round < 3; round++) {
+      await pass(2500);
+      assert.ok(await one.holdAsBefore());
+    }
+    await one.forget(3);
+    assert.ok(!(await one.holdAsBefore()), 'a position was forgotten');
+    await one.save(all);
+    await pass(8000);
+    assert.ok(!(await one.holdAsBefore()), 'its leases ran out');
+    await one.hold();
+    assert.ok(await one.holdAsBefore());
+    assert.deepEqual(await shardsOf(await worker('two')), []);
+    assert.ok(!(await one.holdAsBefore()), 'another one waits for its part');
+  });
+
   it('one that leaves gives its shards up at once', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
     await one.hold();

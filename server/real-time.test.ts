@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { untilRoundMs } from '../core/clock.ts';
+import { REAL_CLOCK, REAL_TIMERS } from './real-time.ts';
+
+describe('timers at round times', () => {
+  it('fire again and again, no more often than their period, until they cancel themselves', async () => {
+    const beganMs = REAL_CLOCK.monotonicMs();
+    let fired = 0;
+    // These timers keep no process alive.
+    const alive = setInterval(() => undefined, 1000);
+    await new Promise<void>((done) => {
+      const timer = REAL_TIMERS.every(100, () => {
+        if (++fired !== 3) return;
+        timer.cancel();
+        setTimeout(done, 150);
+      });
+    });
+    clearInterval(alive);
+    assert.equal(fired, 3);
+    assert.ok(REAL_CLOCK.monotonicMs() - beganMs > 300);
+  });
+
+  it('a look waits for the next round time, and not for the one that it came early for', () => {
+    const waits = [4000, 4030.5, 5999.5].map((ms) => untilRoundMs({ monotonicMs: () => ms }, 2000));
+    assert.deepEqual(waits, [2000, 1970, 2001]);
+  });
+});
