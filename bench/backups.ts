@@ -1,12 +1,13 @@
 /** `backup`: what a backup costs those who write meanwhile, and how fast it comes back. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { Figures } from './fleet.ts';
-import { round } from './fleet.ts';
+import { round, type Figures, type Timing } from './fleet.ts';
+import { diskBytes, processTree } from './machine.ts';
 import { medians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
 import type { ServerUnderLoad } from './server-process.ts';
@@ -15,47 +16,48 @@ const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const MB = 1e6;
 /** The longest text that a message may have. */
 const FILL_BYTES = 8000;
-const FILL_SECONDS = 3;
+const FILL_SECONDS_MAX = 20;
+/** A guess, by which the last round of filling is not much longer than it has to be. */
+const FILL_BYTES_PER_SECOND: number = 100 * MB;
+const WARM_SECONDS = 1;
 
-/** Has people write for some seconds, messages of so many bytes. */
-type Write = (seconds: number, bytes: number) => Promise<Figures>;
+/** Has people write messages of so many bytes. */
+type Write = (timing: Timing, bytes: number) => Promise<Figures>;
 
-interface Made {
-  readonly bytes: number;
-  readonly seconds: number;
+interface Turn {
+  readonly alone: Figures;
+  readonly beside: Figures;
 }
 
+/**
+ * One backup of everything. It is held still (SIGSTOP) for the turns without it, so that both kinds meet the same
+ * store, and ends without load.
+ */
 export async function backups(
   server: ServerUnderLoad,
   options: BenchOptions,
   write: Write,
 ): Promise<Report> {
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-backup-'));
+  const place = join(folder, 'backups');
   try {
     await fill(options.megabytes * MB, write);
-    const turns: Readonly<Record<'alone' | 'beside', Report>>[] = [];
-    const made: Made[] = [];
-    for (let turn = 0; turn < options.turns; turn++) {
-      const alone = await write(options.seconds, options.bytes);
-      let isOver = false;
-      // Each into a place of its own, so that all of it is copied.
-      const copying = (async () => {
-        while (!isOver) made.push(await make(server, join(folder, String(made.length))));
-      })();
-      const beside = await write(options.seconds, options.bytes);
-      isOver = true;
-      await copying;
-      turns.push({ alone: { ...alone }, beside: { ...beside } });
-    }
-    const { alone, beside } = medians(turns) as Record<'alone' | 'beside', Figures>;
-    const last = made.at(-1);
+    const backup = await Backup.begin(server, place);
+    const turns = await takeTurns(backup, options, write);
+    const besideMbPerSecond = backup.mbPerSecond();
+    backup.run(true);
+    const { bytes } = await backup.made;
+    backup.run(false);
+    const sum = (side: keyof Turn): number =>
+      turns.reduce((all, turn) => all + turn[side].sendsPerSecond, 0);
     return {
-      sendsShare: round(beside.sendsPerSecond / alone.sendsPerSecond),
-      backupMbPerSecond: made.map(({ bytes, seconds }) => Math.round(bytes / MB / seconds)),
-      megabytes: Math.round((last?.bytes ?? 0) / MB),
-      restoreMbPerSecond: await restore(server, join(folder, String(made.length - 1)), last),
-      alone,
-      beside,
+      sendsShare: round(sum('beside') / sum('alone')),
+      sendsShares: turns.map((one) => round(one.beside.sendsPerSecond / one.alone.sendsPerSecond)),
+      megabytes: Math.round(bytes / MB),
+      besideMbPerSecond,
+      unloadedMbPerSecond: backup.mbPerSecond(),
+      restoreMbPerSecond: await restore(server, place, bytes),
+      ...(medians(turns) as Report),
     };
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -65,28 +67,92 @@ export async function backups(
 /** By what was sent: on the disk the log takes its room before anything is in it. */
 async function fill(bytes: number, write: Write): Promise<void> {
   for (let sent = 0; sent < bytes; ) {
-    const { sendsPerSecond, refusals } = await write(FILL_SECONDS, FILL_BYTES);
+    const seconds = Math.min(FILL_SECONDS_MAX, Math.ceil((bytes - sent) / FILL_BYTES_PER_SECOND));
+    const { sendsPerSecond, refusals } = await write({ warmSeconds: 0, seconds }, FILL_BYTES);
     if (sendsPerSecond === 0) throw new TypeError(`nothing is stored: ${JSON.stringify(refusals)}`);
-    sent += sendsPerSecond * FILL_SECONDS * FILL_BYTES;
+    sent += sendsPerSecond * seconds * FILL_BYTES;
   }
 }
 
-async function make(server: ServerUnderLoad, place: string): Promise<Made> {
-  const beganMs = performance.now();
-  const { bytes } = await server.told<{ readonly bytes: number }>(['backup', 'to', place]);
-  return { bytes, seconds: (performance.now() - beganMs) / 1000 };
+/** Those through which the backup lasted. */
+async function takeTurns(
+  backup: Backup,
+  { turns: count, seconds, bytes }: BenchOptions,
+  write: Write,
+): Promise<readonly Turn[]> {
+  const timing = { warmSeconds: WARM_SECONDS, seconds };
+  const turns: Turn[] = [];
+  while (turns.length < count) {
+    // Each side is first in every other turn: a store that grows slows both alike.
+    const before = turns.length % 2 === 0 ? await write(timing, bytes) : undefined;
+    const beside = await write({ ...timing, running: (isOn) => backup.run(isOn) }, bytes);
+    if (backup.isOver) break;
+    turns.push({ alone: before ?? (await write(timing, bytes)), beside });
+  }
+  if (turns.length > 0) return turns;
+  await backup.made;
+  throw new TypeError('the backup ended in the first turn: give more --megabytes');
+}
+
+/** A backup under way, whose process runs only when it is told to. */
+class Backup {
+  readonly made: Promise<{ readonly bytes: number }>;
+  readonly #place: string;
+  isOver = false;
+  #pid: number | undefined;
+  #sinceMs: number | undefined;
+  #ranMs = 0;
+  #countedBytes = 0;
+
+  private constructor(server: ServerUnderLoad, place: string) {
+    const over = (): void => void (this.isOver = true);
+    this.#place = place;
+    this.made = server.told(['backup', 'to', place]);
+    this.made.then(over, over);
+  }
+
+  /** Resolves when it has stored its first part, and stands still. */
+  static async begin(server: ServerUnderLoad, place: string): Promise<Backup> {
+    const backup = new Backup(server, place);
+    while (!backup.isOver && !existsSync(join(place, 'parts'))) await sleep(20);
+    backup.#pid = processTree(server.pid ?? process.pid).find(isBackupProcess);
+    backup.run(false);
+    backup.#countedBytes = diskBytes(place);
+    return backup;
+  }
+
+  run(isOn: boolean): void {
+    if (this.#sinceMs !== undefined) this.#ranMs += performance.now() - this.#sinceMs;
+    this.#sinceMs = isOn ? performance.now() : undefined;
+    if (this.#pid !== undefined && isBackupProcess(this.#pid))
+      process.kill(this.#pid, isOn ? 'SIGCONT' : 'SIGSTOP');
+    else this.isOver = true;
+  }
+
+  /** While it ran, since the last call. */
+  mbPerSecond(): number {
+    const bytes = diskBytes(this.#place);
+    const rate = ((bytes - this.#countedBytes) / MB / Math.max(1, this.#ranMs)) * 1000;
+    [this.#countedBytes, this.#ranMs] = [bytes, 0];
+    return Math.round(rate);
+  }
+}
+
+function isBackupProcess(pid: number): boolean {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('backup-process');
+  } catch {
+    // It has ended.
+    return false;
+  }
 }
 
 /** The whole command, with the accounts and the new epoch. */
-async function restore(
-  server: ServerUnderLoad,
-  place: string,
-  made: Made | undefined,
-): Promise<number> {
+async function restore(server: ServerUnderLoad, place: string, bytes: number): Promise<number> {
   const { dataDir } = await server.told<{ readonly dataDir: string }>(['status']);
   const env = { ...process.env, PARLEY_KEY_FILE: `${dataDir}.key` };
   const beganMs = performance.now();
   const asked = [PARLEY, 'restore', place, '--data-dir', `${place}-restored`];
   await promisify(execFile)(process.execPath, asked, { env });
-  return Math.round(((made?.bytes ?? 0) / MB / (performance.now() - beganMs)) * 1000);
+  return Math.round((bytes / MB / (performance.now() - beganMs)) * 1000);
 }

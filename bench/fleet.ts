@@ -41,6 +41,8 @@ export interface Figures {
 export interface Timing {
   readonly warmSeconds: number;
   readonly seconds: number;
+  /** Told when the load begins, and when its time is up. */
+  readonly running?: ((isRunning: boolean) => void) | undefined;
 }
 
 /** Runs the loads, one process each, and sums up. */
@@ -64,6 +66,7 @@ export async function runLoads(
     const untilMs = fromMs + timing.seconds * 1000;
     const done = generators.map((generator) => next(generator, 'done'));
     for (const generator of generators) tell(generator, { is: 'run', fromMs, untilMs });
+    timing.running?.(true);
     await sleepUntil(fromMs - MEMORY_READ_MS);
     const rssBefore = resident(server);
     await sleepUntil(fromMs);
@@ -73,6 +76,7 @@ export async function runLoads(
     const time = sleepUntil(untilMs, timeIsUp.signal);
     await Promise.race([time, Promise.all(done)]);
     timeIsUp.abort();
+    timing.running?.(false);
     const after = await sample(server);
     const rss = resident(server);
     const counted = (await Promise.all(done)).map((message) => message as Counted);

@@ -218,8 +218,8 @@ async function history(server: ServerUnderLoad, options: BenchOptions): Promise<
 
 async function backup(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const users = await makeUsers(server.url, 'pair', options.pairs * 2);
-  return backups(server, options, (seconds, bytes) =>
-    runLoads(server, pairLoads(server, users, { ...options, bytes }), { warmSeconds: 1, seconds }),
+  return backups(server, options, (timing, bytes) =>
+    runLoads(server, pairLoads(server, users, { ...options, bytes }), timing),
   );
 }
 

@@ -9,9 +9,11 @@ import type { Backup, BackupTest } from '../../services/backup/contract.ts';
 import { envNameOf, settingsIn } from '../config.ts';
 import type { Config } from '../config-table.ts';
 import { linesOf } from '../media/launched.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../real-time.ts';
 import { DAY } from '../units.ts';
 import type { BackupJob, BackupOutcome } from './backup-job.ts';
 import { clearLeftOver } from './open-backups.ts';
+import { tellBusy } from './told-busy.ts';
 import { progressIn } from './told-progress.ts';
 
 const PROGRAM = fileURLToPath(threadFile('./backup-process', import.meta.url));
@@ -29,11 +31,14 @@ interface BackupOrder {
 
 export class BackupWork {
   readonly #config: Config;
+  readonly #rows: () => Promise<number>;
   #running: BackupJob['act'] | undefined;
   #last: BackupOutcome | undefined;
 
-  constructor(config: Config) {
+  /** `rows`: that the node's store has appended so far. */
+  constructor(config: Config, rows: () => Promise<number>) {
     this.#config = config;
+    this.#rows = rows;
   }
 
   get running(): BackupJob['act'] | undefined {
@@ -62,8 +67,11 @@ export class BackupWork {
   }
 
   async #run(act: BackupJob['act'], order: BackupOrder): Promise<BackupOutcome> {
+    const { dataDir } = this.#config;
+    const end = tellBusy({ dataDir, rows: this.#rows, clock: REAL_CLOCK, timers: REAL_TIMERS });
     const outcome = await this.#outcomeOf(act, order);
-    await clearLeftOver(this.#config.dataDir);
+    await end();
+    await clearLeftOver(dataDir);
     this.#last = outcome;
     this.#running = undefined;
     return outcome;

@@ -28,7 +28,7 @@ import { clearLeftOver, openBackups } from './open-backups.ts';
 interface BackupsParts {
   readonly config: Config;
   readonly cluster: Pick<Cluster, 'shards'>;
-  readonly store: Pick<StoreCalls, 'hold' | 'holdThrough'>;
+  readonly store: Pick<StoreCalls, 'hold' | 'holdThrough' | 'rows'>;
   /** Made when they are needed first. */
   readonly stores: () => Promise<Stores>;
   readonly log: Logger;
@@ -62,7 +62,7 @@ export class Backups implements BackupHandlers {
   constructor(parts: BackupsParts) {
     this.#parts = parts;
     this.#isOn = !parts.config.backupTo.isEmpty();
-    this.#work = new BackupWork(parts.config);
+    this.#work = new BackupWork(parts.config, () => parts.store.rows());
     this.#known = knownIn(parts.config.dataDir);
   }
 

@@ -16,8 +16,6 @@ export interface HeldData {
   readonly directory: string;
   /** Everything acknowledged before is there. */
   readonly timeMs: number;
-  /** A server runs on it. */
-  readonly isServed: boolean;
   release(): Promise<void>;
 }
 
@@ -40,7 +38,7 @@ export async function holdData(config: Config): Promise<HeldData> {
     const { directory, timeMs } = await admin.holdData({});
     // The server may have ended, or begun anew, since.
     const release = (): Promise<void> => withAdmin(config, (now) => released(now.releaseData({})));
-    return { directory, timeMs, isServed: true, release };
+    return { directory, timeMs, release };
   });
 }
 
@@ -61,7 +59,7 @@ async function holdStopped(dataDir: string): Promise<HeldData> {
     data.release();
   }
   const release = (): Promise<void> => rm(directory, { recursive: true, force: true });
-  return { directory, timeMs: REAL_CLOCK.nowMs(), isServed: false, release };
+  return { directory, timeMs: REAL_CLOCK.nowMs(), release };
 }
 
 /** Whether a file of RocksDB is neither its lock nor a report. */

@@ -22,7 +22,7 @@ import { conversationFiles, MEDIA, mediaFiles, type DataFile } from './data-file
 import { DURABLE_TABLES } from './durable-tables.ts';
 import { holdData } from './held-data.ts';
 import { takeBackupLock } from './open-backups.ts';
-import { Pace } from './pace.ts';
+import { paceIn, type Pace } from './pace.ts';
 
 export interface MakeBackupParts {
   readonly config: Config;
@@ -47,7 +47,7 @@ export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
       await backups.belongTo(`${hex(cluster.clusterId)} ${config.nodeId}`, isKnown);
       const { files, logEnd } = await conversationFiles(held, config);
       const accounts = await storeAccounts(parts);
-      const stored = await storeFiles(parts, files, new Pace(REAL_CLOCK, held.isServed));
+      const stored = await storeFiles(parts, files, paceIn(config.dataDir));
       const backup = await backups.finish(() => ({
         format: 1,
         id: idOf(held.timeMs),
@@ -155,7 +155,7 @@ async function storeFile(
         done += bytesRead;
       }
       parts.push(await backups.store(part));
-      await pace.rest();
+      await pace.rest(part.length);
     }
   } finally {
     await file.close();

@@ -101,7 +101,7 @@ async function writeFiles(
       await writeFile(backups, file, to, async (bytes) => {
         doneBytes += bytes;
         progress?.(doneBytes, allBytes);
-        await pace?.rest();
+        await pace?.rest(bytes);
       });
     }
   };

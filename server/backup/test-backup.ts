@@ -21,7 +21,7 @@ import { REAL_CLOCK } from '../real-time.ts';
 import { Secret } from '../secret.ts';
 import { differenceOf, sumsOf } from './conversation-sums.ts';
 import { BACKUP_FOLDER, takeBackupLock } from './open-backups.ts';
-import { Pace } from './pace.ts';
+import { paceIn } from './pace.ts';
 import { planFor } from './restore.ts';
 import { restoreData } from './restored-data.ts';
 import { RestoredStore } from './restored-store.ts';
@@ -98,7 +98,7 @@ async function compared(parts: TestParts, backup: Backup, dataDir: string): Prom
     logLevel: 'error',
   };
   const plan = { base: backup, next: undefined, untilMs: backup.timeMs };
-  const pace = new Pace(REAL_CLOCK, true);
+  const pace = paceIn(parts.config.dataDir);
   const { isPart } = await restoreData({
     ...{ config, backups, plan, log, progress, pace },
     mediaDir: '',
