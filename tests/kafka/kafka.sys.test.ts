@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { Consumer, stringDeserializers } from '@platformatic/kafka';
 import { after, before, describe, it } from 'mocha';
+import { metricOf } from '../../bench/fleet.ts';
+import { KILLED_SETTINGS, KILLS, KILLS_MS_MAX, KillsUnderLoad } from '../system/events-kills.ts';
 import { until } from '../system/life-kit.ts';
 import { Somebody } from '../system/push-people.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
@@ -11,6 +13,8 @@ const TOPIC = 'test.message-events';
 const WAIT_MS = 60_000;
 /** On a machine that others use as well. */
 const START_MS_MAX = 180_000;
+/** In a long run Kafka is killed together with the server each so many times: its start is slow. */
+const KAFKA_KILLED_EACH = 15;
 
 interface Got {
   readonly key: string;
@@ -27,7 +31,7 @@ describe('events in Kafka', function () {
   before(async () => {
     await kafka.prepare();
     await kafka.start();
-    server = new ServerUnderTest({ env: { PARLEY_KAFKA_URL: kafka.url } });
+    server = new ServerUnderTest({ env: { ...KILLED_SETTINGS, PARLEY_KAFKA_URL: kafka.url } });
     await server.start({}, START_MS_MAX);
     ana = await new Somebody(server.url, 'ana').signUp();
     bob = await new Somebody(server.url, 'bob').signUp();
@@ -132,10 +136,22 @@ describe('events in Kafka', function () {
     await haveAll(ids);
   });
 
-  it('a server that is killed goes on where it was', async () => {
-    const ids = await write(20, () => Promise.resolve());
-    await server.kill();
-    await server.start({}, START_MS_MAX);
-    await haveAll(ids);
+  it('after kills it has the history that a webhook and a stream by gRPC have seen', async function () {
+    this.timeout(KILLS_MS_MAX);
+    const messages = await new KillsUnderLoad(server, {
+      name: 'Kafka',
+      isAtWork: async () => (await metricOf(server.url, 'parley_kafka_events_total')) > 0,
+      meanwhile: async (kill) => {
+        if ((kill + 1) % KAFKA_KILLED_EACH !== 0) return;
+        await kafka.kill();
+        await kafka.start();
+      },
+      all: async () =>
+        (await everything()).map(({ key, value: data, headers }) => {
+          const { ce_id: eventId = '', ce_type: type = '' } = headers;
+          return { eventId, type: type.replace('parley.message-events.', ''), key, data };
+        }),
+    }).run();
+    process.stdout.write(`      ${KILLS} kills, ${messages} messages\n`);
   });
 });

@@ -1,0 +1,217 @@
+/**
+ * A server is killed again and again while people write and services follow. Whatever was acknowledged is told, and all
+ * have seen the same history: a reader by REST, a stream by gRPC, a webhook, a reader that comes later, and whoever else
+ * a test brings. `KILLS=100` kills more often than the usual tests.
+ */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { createClient } from '@connectrpc/connect';
+import { createGrpcTransport } from '@connectrpc/connect-node';
+import { TopicsService } from '../../proto/gen/parley/events/v1/events_pb.ts';
+import { addWebhook, serviceToken, TopicReader, type Event } from './events-kit.ts';
+import { pause, until } from './life-kit.ts';
+import { Somebody } from './push-people.ts';
+import type { ServerUnderTest } from './server-under-test.ts';
+
+export type Told = Pick<Event, 'eventId' | 'type' | 'key' | 'data'>;
+
+/** One more service that is told the events. */
+export interface Follower {
+  readonly name: string;
+  /** It has been told something since the server's last start. */
+  isAtWork(): Promise<boolean>;
+  /** Runs while the server is down, and may kill more. */
+  meanwhile(kill: number): Promise<void>;
+  all(): Promise<readonly Told[]>;
+}
+
+export const KILLS: number = Number(process.env['KILLS'] ?? 4);
+export const KILLED_SETTINGS: Readonly<Record<string, string>> = {
+  PARLEY_REQUEST_RATE: '1000000',
+  PARLEY_WEBHOOK_PRIVATE: 'on',
+  // The writers renew no tokens, and many kills take longer than one holds.
+  PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
+};
+/** On a machine that others use as well. */
+const WAIT_MS = 180_000;
+export const KILLS_MS_MAX: number = (KILLS + 1) * WAIT_MS;
+
+const PAIRS = 8;
+/** So that the followers keep up, and are killed over new events, not over the same old ones. */
+const BETWEEN_SENDS_MS = 50;
+const AGAIN_MS = 200;
+const TOPIC = 'message-events';
+
+export class KillsUnderLoad {
+  readonly #server: ServerUnderTest;
+  readonly #other: Follower | undefined;
+  readonly #seen = { REST: [] as Told[], gRPC: [] as Told[], webhook: [] as Told[] };
+  /** Ids of messages by their conversation. */
+  readonly #acknowledged = new Map<string, string[]>();
+  readonly #end = new AbortController();
+  #token = '';
+  #isWriting = true;
+
+  /** The server runs, with KILLED_SETTINGS. */
+  constructor(server: ServerUnderTest, other?: Follower) {
+    this.#server = server;
+    this.#other = other;
+  }
+
+  /** Rejects unless all have seen the same. Answers how many messages were acknowledged. */
+  async run(): Promise<number> {
+    const { url } = this.#server;
+    this.#token = await serviceToken(this.#server, 'events:read');
+    const people = await Promise.all(
+      Array.from({ length: PAIRS * 2 }, (_, i) => new Somebody(url, `writer${i}`).signUp()),
+    );
+    const receiver = await this.#receive();
+    const following = [this.#read('archive', this.#seen.REST), this.#stream()];
+    try {
+      const writing = people.slice(0, PAIRS).map((one, i) => this.#write(one, people[i + PAIRS]));
+      for (let kill = 0; kill < KILLS; kill++) await this.#kill(kill);
+      await this.#atWork();
+      this.#isWriting = false;
+      await Promise.all(writing);
+      const late: Told[] = [];
+      following.push(this.#read('late', late));
+      await this.#judge(late);
+      return [...this.#acknowledged.values()].flat().length;
+    } finally {
+      this.#isWriting = false;
+      this.#end.abort();
+      receiver.close();
+      receiver.closeAllConnections();
+      await Promise.all(following);
+    }
+  }
+
+  async #kill(kill: number): Promise<void> {
+    await this.#atWork();
+    await pause(Math.random() * 300);
+    await (kill % 2 === 0 ? this.#server.kill() : this.#server.killAll());
+    await this.#other?.meanwhile(kill);
+    await this.#server.start({}, WAIT_MS);
+  }
+
+  /** A kill is to meet every follower in the midst of its work. */
+  async #atWork(): Promise<void> {
+    const before = Object.entries(this.#seen).map(
+      ([name, told]) => [name, told, told.length] as const,
+    );
+    for (const [name, told, count] of before)
+      await until(() => told.length > count, `events for ${name}`, WAIT_MS);
+    const other = this.#other;
+    if (other !== undefined)
+      await until(() => other.isAtWork(), `events for ${other.name}`, WAIT_MS);
+  }
+
+  async #judge(late: readonly Told[]): Promise<void> {
+    const followers = Object.entries({ 'a late reader': late, ...this.#seen }).map(
+      ([name, told]): Pick<Follower, 'name' | 'all'> => ({ name, all: async () => told }),
+    );
+    let first: ReadonlyMap<string, readonly Told[]> | undefined;
+    for (const follower of [...followers, ...(this.#other === undefined ? [] : [this.#other])]) {
+      let history = new Map<string, readonly Told[]>();
+      // Each conversation's last one: whatever is missing before it is lost, or out of order.
+      const hasAll = async (): Promise<boolean> => {
+        history = this.#historyIn(await follower.all());
+        return [...this.#acknowledged].every(([key, ids]) =>
+          history.get(key)?.some(({ data }) => data['messageId'] === ids.at(-1)),
+        );
+      };
+      await until(hasAll, `the last events for ${follower.name}`, WAIT_MS);
+      for (const [key, ids] of this.#acknowledged) {
+        const told = history.get(key)?.map(({ data }) => data['messageId']);
+        assert.deepEqual(told, ids, `${follower.name}: each message in order, under one id`);
+      }
+      first ??= history;
+      assert.deepEqual(history, first, `${follower.name} has seen what a late reader sees`);
+    }
+    assert.equal(this.#acknowledged.size, PAIRS);
+  }
+
+  /** By conversation. An event that came twice counts where it came first. */
+  #historyIn(events: readonly Told[]): Map<string, readonly Told[]> {
+    const history = new Map([...this.#acknowledged.keys()].map((key) => [key, [] as Told[]]));
+    const known = new Set<string>();
+    for (const { eventId, type, key, data } of events) {
+      if (type !== 'message_sent' || known.has(eventId)) continue;
+      known.add(eventId);
+      history.get(key)?.push({ eventId, type, key, data: { ...data } });
+    }
+    return history;
+  }
+
+  async #write(writer: Somebody, reader: Somebody | undefined): Promise<void> {
+    while (this.#isWriting) {
+      const id = randomUUID();
+      const sent = await this.#answered(() => writer.write(`direct:${reader?.userId}`, id, id));
+      if (sent === undefined) return;
+      const key = String(sent['conversationId']);
+      const ids = this.#acknowledged.get(key) ?? [];
+      this.#acknowledged.set(key, ids);
+      ids.push(String(sent['messageId']));
+      await pause(BETWEEN_SENDS_MS);
+    }
+  }
+
+  /** With a commit behind each page. */
+  async #read(group: string, told: Told[]): Promise<void> {
+    const reader = new TopicReader(this.#server.url, this.#token, group);
+    for (;;) {
+      const asked = { waitMs: '1000', from: 'earliest' };
+      const page = await this.#answered(() => reader.read(TOPIC, asked));
+      if (page === undefined) return;
+      told.push(...(page.events ?? []));
+      await this.#answered(async () => ({ status: await reader.commit(TOPIC, page.position) }));
+    }
+  }
+
+  /** As docs/SERVICES.md shows it, and again after each break. */
+  async #stream(): Promise<void> {
+    const topics = createClient(TopicsService, createGrpcTransport({ baseUrl: this.#server.url }));
+    const call = { headers: { authorization: `Bearer ${this.#token}` }, signal: this.#end.signal };
+    const asked = { topic: TOPIC, group: 'stream' };
+    await this.#answered(async () => {
+      for await (const page of topics.subscribe({ ...asked, from: 'earliest' }, call)) {
+        this.#seen.gRPC.push(...page.events);
+        await topics.commit({ ...asked, position: page.position }, call);
+      }
+      return undefined;
+    });
+  }
+
+  async #receive(): Promise<Server> {
+    const receiver = createServer((request, response) => {
+      json(request).then(
+        (event) => {
+          this.#seen.webhook.push(event as Told);
+          response.end();
+        },
+        // Its sender was killed in the middle of it.
+        () => response.destroy(),
+      );
+    });
+    // A connection that it closed under a request would let later events pass that one.
+    receiver.keepAliveTimeout = 0;
+    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    const { port } = receiver.address() as AddressInfo;
+    await addWebhook(this.#server, `http://127.0.0.1:${port}`, TOPIC);
+    return receiver;
+  }
+
+  /** Again until it is answered: the server may be dead. Undefined = the run is over. */
+  async #answered<T extends object>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
+    while (!this.#end.signal.aborted) {
+      const answer = await ask().catch(() => undefined);
+      if (answer !== undefined && !('reason' in answer)) return answer;
+      await pause(AGAIN_MS);
+    }
+    return undefined;
+  }
+}
