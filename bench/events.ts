@@ -1,10 +1,11 @@
 /**
- * `events`: pairs of users write for a while, then one service reads all of it out of the topic as a stream, and after that
- * it follows while they write on.
+ * `events`: pairs of users write for a while, then a service reads all of it out of the topic as a stream: once while the
+ * index of search catches up, and once alone. After that it follows while they write on.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { round } from './fleet.ts';
 import type { Report } from './options.ts';
+import { indexed } from './search.ts';
 import type { ServerUnderLoad } from './server-process.ts';
 
 const TOPIC = 'message-events';
@@ -31,8 +32,20 @@ class Follower {
   /** By conversation, the sequences that came. */
   readonly #told = new Map<string, Set<string>>();
   readonly #stop = new AbortController();
+  #failure: unknown;
+  #following: Promise<void> = Promise.resolve();
 
-  async follow(url: string, token: string): Promise<void> {
+  /** Reads all that is there, and goes on following. Answers how many events came a second. */
+  async catchUp(url: string, token: string): Promise<number> {
+    this.lastMs = performance.now();
+    this.#following = this.#follow(url, token).catch((thrown: unknown) => {
+      this.#failure = thrown;
+    });
+    await this.settled(0);
+    return Math.round((this.events * 1000) / Math.max(1, this.lastMs - this.firstMs));
+  }
+
+  async #follow(url: string, token: string): Promise<void> {
     const asked = Buffer.from(
       JSON.stringify({ topic: TOPIC, group: `bench-${Date.now()}`, from: 'earliest' }),
     );
@@ -69,14 +82,17 @@ class Follower {
     }
   }
 
-  /** Until nothing comes any more. */
-  async settled(): Promise<void> {
+  /** Until nothing comes any more. Rejects unless there are more events than `before` by then. */
+  async settled(before: number): Promise<void> {
     do await sleep(100);
     while (performance.now() - this.lastMs < QUIET_MS);
+    if (this.events === before || this.#failure !== undefined)
+      throw new TypeError('events did not come', { cause: this.#failure });
   }
 
-  stop(): void {
+  stop(): Promise<void> {
     this.#stop.abort();
+    return this.#following;
   }
 
   /** Messages that are missing between those that came. */
@@ -115,23 +131,21 @@ export async function events(
 ): Promise<Report> {
   const token = await server.serviceToken('events:read');
   await write();
+  const storedMs = performance.now();
+  const early = new Follower();
+  const besideIndexingPerSecond = await early.catchUp(server.url, token);
+  await early.stop();
+  await indexed(server, storedMs);
   const follower = new Follower();
-  follower.lastMs = performance.now();
-  let failure: unknown;
-  const following = follower.follow(server.url, token).catch((thrown: unknown) => {
-    failure = thrown;
-  });
-  await follower.settled();
-  const { events: stored, firstMs, lastMs } = follower;
-  const eventsPerSecond = Math.round((stored * 1000) / Math.max(1, lastMs - firstMs));
+  const eventsPerSecond = await follower.catchUp(server.url, token);
+  const stored = follower.events;
   const { sendsPerSecond } = await write();
   const writtenMs = performance.now();
-  await follower.settled();
-  const behindSeconds = round(Math.max(0, follower.lastMs - writtenMs) / 1000);
-  const { lost, twice } = follower;
-  const all = follower.events;
-  follower.stop();
-  await following;
-  if (stored === 0 || all === stored) throw new TypeError(`no events came: ${String(failure)}`);
-  return { eventsPerSecond, stored, sendsPerSecond, behindSeconds, events: all, lost, twice };
+  await follower.settled(stored);
+  await follower.stop();
+  const { events: all, lost, twice, lastMs } = follower;
+  return {
+    ...{ eventsPerSecond, besideIndexingPerSecond, stored, sendsPerSecond },
+    ...{ behindSeconds: round(Math.max(0, lastMs - writtenMs) / 1000), events: all, lost, twice },
+  };
 }

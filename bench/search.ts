@@ -75,14 +75,12 @@ function sent(client: LoadClient, to: string, text: Buffer): Promise<string> {
 }
 
 /** Waits until everything that was written by then can be found. */
-async function indexed(server: ServerUnderLoad, writtenMs: number): Promise<void> {
+export async function indexed(server: ServerUnderLoad, writtenMs: number): Promise<void> {
   for (;;) {
     await sleep(LOOK_MS);
     const sinceMs = performance.now() - writtenMs;
-    const lagMs = (await metric(server, LAG)) * 1000;
-    // A server that has not begun to index has no such metric.
-    if (lagMs > 0 && lagMs < sinceMs) return;
-    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the index does not catch up: is search on?');
+    if ((await metric(server, LAG)) * 1000 < sinceMs) return;
+    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the index does not catch up');
   }
 }
 
