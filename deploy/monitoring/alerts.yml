@@ -131,7 +131,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "new messages are not found: the index is {{ $value | humanizeDuration }} behind"
-          what_to_do: "Look at the accounts’ PostgreSQL. The index catches up by itself."
+          what_to_do: "If parley_search_gave_way_seconds_total rises, the node is full of sends: add a node with the role worker alone. Else look at the accounts’ PostgreSQL. The index catches up by itself."
       - alert: ParleyBackupFails
         expr: parley_backup_failed > 0 or parley_backup_test_failed > 0
         for: 10m

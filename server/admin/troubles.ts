@@ -47,7 +47,8 @@ const BOUNDS: readonly (Trouble & { readonly metric: string; readonly above: num
     metric: 'parley_search_lag_seconds',
     above: SEARCH_LAG_S_MAX,
     what: 'does not find new messages: the index is more than ten minutes behind',
-    advice: 'look at the accounts’ PostgreSQL and at its disk; the index catches up by itself',
+    advice:
+      'unless the node is full of sends, look at the accounts’ PostgreSQL and at its disk; the index catches up by itself',
   },
 ];
 
