@@ -9,6 +9,7 @@ import { WAL_DIRECTORY } from '../../storage-engine/wal/segment.ts';
 import { encodeMessage } from '../consensus/message-codec.ts';
 import type { Entry, Message } from '../consensus/message.ts';
 import { idOf, sendCommand } from '../conversation/test-kit.ts';
+import { CLOSE_MS, CLOSE_TO_RENEW_MS, DRAIN_MS, FLUSH_AT_STOP_MS } from './store-bounds.ts';
 import { leaderOfDirect, say } from './testing/cluster-talk.ts';
 import { ALL, ANA, DIRECT, hello } from './testing/talk.ts';
 import { TestCluster } from './testing/test-cluster.ts';
@@ -208,6 +209,20 @@ describe('a follower whose state store hangs', () => {
     await cluster.advance(500);
     const applied = cluster.nodes.map(({ store }) => store.units[0]?.shard.applied);
     assert.equal(new Set(applied).size, 1, String(applied));
+  });
+
+  it('is waited for by a stop that another store follows in the same process', async () => {
+    const cluster = await TestCluster.started(3, { limits: LIMITS });
+    const node = cluster.node(others(leaderOfDirect(cluster))[0]);
+    await say(cluster, 1, 5);
+    const release = node.holdState();
+    let hasStopped = false;
+    const stopped = node.store.stop(CLOSE_TO_RENEW_MS).then(() => (hasStopped = true));
+    await cluster.advance(DRAIN_MS + FLUSH_AT_STOP_MS + 2 * CLOSE_MS);
+    assert.equal(hasStopped, false);
+    release();
+    await node.until(stopped);
+    assert.equal(node.store.options.storage.state.health, 'closed');
   });
 });
 

@@ -13,4 +13,6 @@ export const DRAIN_MS = 5000;
 export const FLUSH_AT_STOP_MS = 3000;
 /** Then this long for the state store to close. Everything that matters is durable by then. */
 export const CLOSE_MS = 1000;
+/** Or this long, where the same process opens it again: that fails while it is still closing. */
+export const CLOSE_TO_RENEW_MS = 30_000;
 export const POLL_MS = 5;

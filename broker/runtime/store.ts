@@ -264,9 +264,9 @@ export class Store implements Metered {
 
   /**
    * Refuses new commands, answers those under way, flushes and closes. After a deadline the outcome of
-   * commands without an answer is unknown. Idempotent.
+   * commands without an answer is unknown. Idempotent. `closeMs`: how long the state store may take to close.
    */
-  async stop(): Promise<void> {
+  async stop(closeMs: number = CLOSE_MS): Promise<void> {
     if (this.#isClosing) return;
     this.#isClosing = true;
     if (!this.#isFatal) await this.#peers.handOver();
@@ -291,7 +291,7 @@ export class Store implements Metered {
         await this.#wal?.close();
       }
     } finally {
-      await atMost(this.options, CLOSE_MS, { what: 'state store', work: storage.state.close() });
+      await atMost(this.options, closeMs, { what: 'state store', work: storage.state.close() });
       await atMost(this.options, CLOSE_MS, { what: 'log engine', work: engines });
     }
     if (this.#failure !== undefined) throw this.#failure;

@@ -18,6 +18,7 @@ import type { EngineOptions, EngineReport } from '../../broker/runtime/log/engin
 import type { PeerLane } from '../../broker/runtime/peers/peer-links.ts';
 import type { StoreReport } from '../../broker/runtime/peers/store-report.ts';
 import { Store } from '../../broker/runtime/store.ts';
+import { CLOSE_TO_RENEW_MS } from '../../broker/runtime/store-bounds.ts';
 import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
 import { queryHandlerOf } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
@@ -310,11 +311,11 @@ class StoreThread implements StoreCalls {
     await this.#end();
   }
 
-  async #end(): Promise<void> {
+  async #end(closeMs?: number): Promise<void> {
     const store = this.#store;
     // Links that come from now on are for the next store, if there is one.
     this.#store = undefined;
-    await store?.stop();
+    await store?.stop(closeMs);
     await this.#sync?.terminate();
   }
 
@@ -326,7 +327,7 @@ class StoreThread implements StoreCalls {
   /** State came from other nodes: the store begins anew with it, as after a start of the process. */
   async #renew(): Promise<void> {
     try {
-      await this.#end();
+      await this.#end(CLOSE_TO_RENEW_MS);
       if (this.#isStopping) return;
       await this.open();
       await this.#recover();
