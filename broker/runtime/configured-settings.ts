@@ -149,7 +149,9 @@ export class ConfiguredSettings {
       submit(leader, 0, settingsCommand(0, wanted), (isDone) => {
         if (isDone) this.#isChanged = false;
       });
-    if (++this.#steps === COMPARED_AT_STEP && !isSame && !this.#isChanged) this.#differs(settings);
+    // A shard that waits for its state has no settings yet.
+    const differs = settings.epoch !== 0 && !isSame && !this.#isChanged;
+    if (++this.#steps === COMPARED_AT_STEP && differs) this.#differs(settings);
   }
 
   #differs({ membersMax, editWindowMs }: ShardSettings): void {
