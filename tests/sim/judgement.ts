@@ -1,6 +1,6 @@
 /** Judges a world that has ended: the chat checker, and what only the world knows. */
 import { check } from '../checker/chat-checker.ts';
-import type { HistoryEvent } from '../checker/history.ts';
+import type { HistoryEvent, Invoked } from '../checker/history.ts';
 import {
   isAboutToEnd,
   mayHaveSeen,
@@ -13,7 +13,7 @@ import {
 } from './final-log.ts';
 import type { Listed } from './evidence.ts';
 import type { World } from './world.ts';
-import { count, list, object, SMALL_CHANGE, text, type Json } from './wire.ts';
+import { count, DELETE, list, object, SMALL_CHANGE, text, type Json } from './wire.ts';
 
 export interface Evidence {
   readonly world: World;
@@ -27,7 +27,10 @@ export interface Evidence {
 export function judge(evidence: Evidence): void {
   const { world, before, after } = evidence;
   const logs = new Map(after.map((log) => [log.id, log]));
-  const events = world.events.filter((event) => !isAsItWas(event, world, logs));
+  const invoked = new Map(
+    world.events.flatMap((event) => (event.is === 'invoked' ? [[event.op, event] as const] : [])),
+  );
+  const events = world.events.filter((event) => !isAsItWas(event, invoked, logs));
   const verdict = check({ events, finals: [...before, ...after] });
   for (const { promise, text: what } of verdict.violations) {
     // The device takes a row beyond the next for a gap, whichever comes first.
@@ -41,21 +44,21 @@ export function judge(evidence: Evidence): void {
 }
 
 /**
- * Deleting a deleted message changes nothing and answers with the first deletion. A reaction or pin that stands
- * already, or that is not there to be taken away, is answered with a row that made it so.
+ * Deleting a message that was deleted or has expired changes nothing and answers with the row that ended it. A
+ * reaction or pin that stands already, or that is not there to be taken away, is answered with a row that made it so.
  */
 function isAsItWas(
   event: HistoryEvent,
-  world: World,
+  invoked: ReadonlyMap<string, Invoked>,
   logs: ReadonlyMap<string, TrueConversation>,
 ): boolean {
   if (event.is !== 'committed') return false;
-  const sent = world.events.find((one) => one.is === 'invoked' && one.op === event.op);
-  if (sent?.is !== 'invoked') return false;
+  const sent = invoked.get(event.op);
+  if (sent === undefined) return false;
   const row = logs.get(sent.conversation)?.rows[event.sequence - 1];
   if (row === undefined || row.clientMessageId === sent.clientMessageId) return false;
   if (sent.content === SMALL_CHANGE) return row.target > 0 || row.isMessage;
-  return 'delete' in row.body && row.content === sent.content;
+  return sent.content === DELETE && ('delete' in row.body || 'trim' in row.body);
 }
 
 /** Whether a message has yet to end, a member's device lacks rows, or the member's marks are behind what its devices reported. */

@@ -28,13 +28,14 @@ export function digest(content: string): string {
   return createHash('sha256').update(content).digest('base64url').slice(0, 12);
 }
 
+/** Of all reactions and pins: which one it was does not matter to who compares rows. */
+export const SMALL_CHANGE: string = digest('small change');
+export const DELETE: string = digest('delete');
+
 /**
  * Digest of what somebody sent: of a message its text, of a control row what it does. '' = no body,
  * or made by the server.
  */
-/** Of all reactions and pins: which one it was does not matter to who compares rows. */
-export const SMALL_CHANGE: string = digest('small change');
-
 export function contentDigest(body: unknown): string {
   const content = object(body);
   const message = object(content['message']);
@@ -44,7 +45,7 @@ export function contentDigest(body: unknown): string {
     const said = text(object(object(edit['message'])['text'])['body']);
     return digest(`edit ${said}`);
   }
-  if ('delete' in content) return digest('delete');
+  if ('delete' in content) return DELETE;
   if ('reaction' in content || 'pin' in content) return SMALL_CHANGE;
   return '';
 }
