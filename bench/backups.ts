@@ -16,6 +16,7 @@ const PARLEY = fileURLToPath(new URL('../tools/parley.ts', import.meta.url));
 const MB = 1e6;
 /** The longest text that a message may have. */
 const FILL_BYTES = 8000;
+const FILL_SECONDS_MIN = 3;
 const FILL_SECONDS_MAX = 20;
 /** A guess, by which the last round of filling is not much longer than it has to be. */
 const FILL_BYTES_PER_SECOND: number = 100 * MB;
@@ -67,7 +68,8 @@ export async function backups(
 /** By what was sent: on the disk the log takes its room before anything is in it. */
 async function fill(bytes: number, write: Write): Promise<void> {
   for (let sent = 0; sent < bytes; ) {
-    const seconds = Math.min(FILL_SECONDS_MAX, Math.ceil((bytes - sent) / FILL_BYTES_PER_SECOND));
+    const guessed = Math.ceil((bytes - sent) / FILL_BYTES_PER_SECOND);
+    const seconds = Math.min(FILL_SECONDS_MAX, Math.max(FILL_SECONDS_MIN, guessed));
     const { sendsPerSecond, refusals } = await write({ warmSeconds: 0, seconds }, FILL_BYTES);
     if (sendsPerSecond === 0) throw new TypeError(`nothing is stored: ${JSON.stringify(refusals)}`);
     sent += sendsPerSecond * seconds * FILL_BYTES;

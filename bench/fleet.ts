@@ -41,7 +41,7 @@ export interface Figures {
 export interface Timing {
   readonly warmSeconds: number;
   readonly seconds: number;
-  /** Told when the load begins, and when its time is up. */
+  /** Told shortly before the measured time begins, and when it is up. */
   readonly running?: ((isRunning: boolean) => void) | undefined;
 }
 
@@ -66,8 +66,8 @@ export async function runLoads(
     const untilMs = fromMs + timing.seconds * 1000;
     const done = generators.map((generator) => next(generator, 'done'));
     for (const generator of generators) tell(generator, { is: 'run', fromMs, untilMs });
-    timing.running?.(true);
     await sleepUntil(fromMs - MEMORY_READ_MS);
+    timing.running?.(true);
     const rssBefore = resident(server);
     await sleepUntil(fromMs);
     const before = await sample(server);
