@@ -70,15 +70,23 @@ async function bytesPerMessage(
   return { bytesOnDiskPerMessage: Math.round(state / Math.max(messages, 1)), walBytes: wal };
 }
 
-async function rate(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  const before = await writtenBytes(server);
-  const users = await makeUsers(server.url, 'rate', options.pairs * 2);
-  const loads = pairLoads(server, users, options).map((load, _, all) => ({
+/** `rate` sends a second over all of them, whatever the answers do. */
+function rateLoads(
+  server: ServerUnderLoad,
+  users: readonly Account[],
+  options: BenchOptions,
+): SendLoad[] {
+  return pairLoads(server, users, options).map((load, _, all) => ({
     ...load,
     window: 0,
     ratePerSecond: options.rate / all.length,
   }));
-  const figures = await runLoads(server, loads, {
+}
+
+async function rate(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const before = await writtenBytes(server);
+  const users = await makeUsers(server.url, 'rate', options.pairs * 2);
+  const figures = await runLoads(server, rateLoads(server, users, options), {
     warmSeconds: options.warm,
     seconds: options.seconds,
   });
@@ -89,6 +97,27 @@ async function rate(server: ServerUnderLoad, options: BenchOptions): Promise<Rep
     ...figures,
     writtenMbPerNode: round(((await writtenBytes(server)) - before) / nodes / 1e6),
   };
+}
+
+const OVERLOAD_TIMES = 10;
+/** Those who write beside the flood are measured from so long after its end. */
+const OVERLOAD_PAUSE_SECONDS = 2;
+
+/** Ten times what the server takes, and what other people feel before and behind that. */
+async function overload(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
+  const { warm, seconds } = options;
+  const flooding = await makeUsers(server.url, 'flood', options.pairs * 2);
+  const others = rateLoads(server, await makeUsers(server.url, 'calm', options.pairs * 2), options);
+  const timing = { warmSeconds: warm, seconds };
+  const { sendsPerSecond } = await runLoads(server, pairLoads(server, flooding, options), timing);
+  const before = await runLoads(server, others, timing);
+  const offered = OVERLOAD_TIMES * sendsPerSecond;
+  const floods = rateLoads(server, flooding, { ...options, rate: offered });
+  const [during, after] = await Promise.all([
+    runLoads(server, floods, { warmSeconds: 0, seconds }),
+    runLoads(server, others, { warmSeconds: seconds + OVERLOAD_PAUSE_SECONDS, seconds }),
+  ]);
+  return { offeredPerSecond: offered, before, during, after };
 }
 
 /** Log and state of all nodes. */
@@ -257,6 +286,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   empty,
   carriers,
   rate,
+  overload,
   single,
   spread,
   group,
