@@ -1,7 +1,6 @@
 /** Ways in beside a user name and a password, with a real provider and a real mail server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
@@ -250,8 +249,8 @@ describe('groups that follow the provider', () => {
 
   const ask = (to: string, body?: unknown): Promise<unknown> =>
     call(to.replace(' ', ` ${server.url}/v1/conversations`), body, owner.token);
-  const make = async (more: object): Promise<string> =>
-    ((await ask('POST ', { requestId: randomUUID(), ...more })) as { conversationId: string })
+  const make = async (group: object): Promise<string> =>
+    ((await ask('POST ', group)) as { conversationId: string })
       .conversationId;
 
   async function signInWith(named: readonly string[]): Promise<void> {
@@ -300,8 +299,13 @@ describe('groups that follow the provider', () => {
     const device = await openDevice(browser, () => server.url);
     await signUp(device, 'olga');
     owner = await logIn(server.url, 'olga');
-    const isMade = async (): Promise<boolean> =>
-      (groups.sealed = await make({ encryption: 'mls' }).catch(() => '')) !== '';
+    const isMade = async (): Promise<boolean> => {
+      groups.sealed = await make({ encryption: 'mls' }).catch((refused: Error) => {
+        assert.match(refused.message, /KEYS_EXHAUSTED/);
+        return '';
+      });
+      return groups.sealed !== '';
+    };
     await until(isMade, 'an encrypted group', WAIT_MS);
     await closeDevice(device);
     const { userId } = await newAuth(server).signUp({ username: 'dan', password: PASSWORD });
