@@ -17,6 +17,8 @@ const HEADER_BYTES = 48;
 const CONNECTS_AT_ONCE = 64;
 const LAST_ONES_MS = 5_000;
 const RETRY_MS = 20;
+/** A generator that is behind its rate still has to write what it has made, and to read answers. */
+const SENDS_AT_ONCE = 1_000;
 
 interface Run {
   run(fromMs: number, untilMs: number): Promise<Counted>;
@@ -178,9 +180,10 @@ class SendRun implements Run {
     const began = now();
     let n = 0;
     while (now() < this.#untilMs) {
+      const last = n + SENDS_AT_ONCE;
       for (
         let due = began + (n * 1000) / ratePerSecond;
-        due <= now();
+        due <= now() && n < last;
         due = began + (++n * 1000) / ratePerSecond
       ) {
         const sender = senders[n % senders.length];
