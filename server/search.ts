@@ -7,6 +7,7 @@ import type { Logger, MetricSample } from '../core/observe.ts';
 import { counter, gauge } from '../core/observe.ts';
 import type { SearchPort } from '../gateways/ports.ts';
 import type { SearchPart, WantedParts } from '../gateways/protocol/search-parts.ts';
+import { NotHeld } from '../services/consumers/contract.ts';
 import { JournalFollower } from '../services/consumers/journal-follower.ts';
 import { SharedPositions } from '../services/consumers/shared-positions.ts';
 import { Database } from '../services/identity/adapters/database.ts';
@@ -43,6 +44,8 @@ export class Search implements SearchPort, SearchHandlers {
   readonly #follower: JournalFollower;
   readonly #hashes: StemHashes;
   readonly #way: GiveWay;
+  /** This worker is to have other shards, or other positions, than those that it is at work with. */
+  #isUnsettled = false;
   #prepared: Promise<void> | undefined;
 
   /** Fills it from its making on. */
@@ -67,7 +70,8 @@ export class Search implements SearchPort, SearchHandlers {
       journal,
       hashes: this.#hashes,
       forget: (shard) => this.#positions.forget(shard),
-      rest: (workedMs) => this.#way.rest(workedMs),
+      rest: (workedMs) => this.#rest(workedMs),
+      isCalm: () => this.#follower.isCalm,
       clock: REAL_CLOCK,
     });
     this.#follower = new JournalFollower({
@@ -81,7 +85,10 @@ export class Search implements SearchPort, SearchHandlers {
         hold: () => this.#positions.hold(),
         holdAsBefore: () => this.#positions.holdAsBefore(),
         save: (positions) => this.#positions.save(positions),
-        keep: () => this.#positions.keep(),
+        keep: async () => {
+          await this.#positions.keep();
+          this.#isUnsettled = !(await this.#positions.isSettled(this.#follower.shards.length));
+        },
         release: () => this.#positions.release(),
       },
       consumer: this.#indexer,
@@ -111,7 +118,9 @@ export class Search implements SearchPort, SearchHandlers {
   /** Empties the index; its workers then read all conversations again. */
   readonly rebuildSearch: SearchHandlers['rebuildSearch'] = async () => {
     await this.#prepare();
-    // In this order: a walk that began before the index is empty would find nothing to do.
+    // Before, so that a crash leaves no empty index that counts as complete. After, because a walk that began in between
+    // found nothing to do.
+    await this.#positions.forget();
     await this.#tables.clear();
     await this.#positions.forget();
     return {};
@@ -124,9 +133,17 @@ export class Search implements SearchPort, SearchHandlers {
       'How long ago all was committed that can surely be found, in the shards of this node';
     const rested = 'Time in which the index of messages gave way to sends';
     return [
-      gauge('parley_search_lag_seconds', lag, this.#follower.isCalm ? 0 : lagMs / 1000),
+      gauge('parley_search_lag_seconds', lag, lagMs / 1000),
       counter('parley_search_gave_way_seconds_total', rested, this.#way.restedMs / 1000),
     ];
+  }
+
+  /** A backlog may take hours, for which no stop, no rebuild and no new worker is to wait. What is indexed stays. */
+  async #rest(workedMs: number): Promise<void> {
+    await this.#way.rest(workedMs);
+    if (!this.#isUnsettled && !this.#follower.isStopped) return;
+    this.#isUnsettled = false;
+    throw new NotHeld('the shards of this worker change');
   }
 
   /** A failure is forgotten, so that the next call tries again. */

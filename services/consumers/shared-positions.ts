@@ -161,6 +161,22 @@ export class SharedPositions implements Positions {
     return Number(row?.['begun']) === shards && Number(row?.['others']) === 0;
   }
 
+  /** For a worker that is busy for long with so many shards: `hold` would leave it these and no others. */
+  async isSettled(held: number): Promise<boolean> {
+    const { consumer, worker } = this.#options;
+    return this.#transaction(async (session) => {
+      const fair = await this.#fairPart(session);
+      const [row] = await session.run(
+        `select count(*) filter (where holder = $2 and held_until > clock_timestamp()) as own,
+           count(*) filter (where held_until < clock_timestamp()) as free
+         from ${SCHEMA}.positions where consumer = $1`,
+        [consumer, worker],
+      );
+      const [own, free] = [Number(row?.['own']), Number(row?.['free'])];
+      return own === held && own === Math.min(fair, own + free);
+    });
+  }
+
   /** The consumer begins anew in this shard, or in all of them. Who held one cannot save its old position again. */
   async forget(shard?: number): Promise<void> {
     await this.#options.database.query(

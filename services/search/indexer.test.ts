@@ -3,6 +3,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import { NotHeld } from '../consumers/contract.ts';
 import type { IndexedPart, IndexedThrough } from './contract.ts';
 import { SearchIndexer } from './indexer.ts';
 import { StemHashes } from './stem-hashes.ts';
@@ -27,7 +28,7 @@ function house(messages: object[], page: number) {
   let isAway = false;
   const changed: object[] = [];
   const time = new VirtualTime();
-  const seen = { puts: 0, rests: [] as number[] };
+  const seen = { isCalm: false, puts: 0, rests: [] as number[] };
   const meanwhile = { reading: (): void => undefined, resting: (): void => undefined };
   const indexer = new SearchIndexer({
     tables: {
@@ -70,6 +71,7 @@ function house(messages: object[], page: number) {
       seen.rests.push(workedMs);
       meanwhile.resting();
     },
+    isCalm: () => seen.isCalm,
     clock: time,
   });
   const take = (epoch = 1): Promise<ReadonlySet<number>> =>
@@ -153,6 +155,22 @@ describe('the index of messages', () => {
     assert.equal(indexer.lagMs, 3000);
     await indexer.rested(true, time.nowMs() - 20);
     assert.equal(indexer.lagMs, 20);
+    seen.isCalm = true;
+    time.skip(25_000);
+    await indexer.rested(false, time.nowMs());
+    assert.equal(indexer.lagMs, 0, 'time in which nothing happened is no lag');
+  });
+
+  it('is interrupted behind any page, and goes on from there', async () => {
+    const { parts, take, meanwhile } = house(numbered(100), 40);
+    meanwhile.resting = () => {
+      throw new NotHeld();
+    };
+    await assert.rejects(take(), NotHeld);
+    assert.equal(rowsIn(parts), 40);
+    meanwhile.resting = () => undefined;
+    await take();
+    assert.equal(rowsIn(parts), 100);
   });
 
   it('turns to others while a conversation grows faster than it is read', async () => {

@@ -24,8 +24,10 @@ interface IndexerParts {
   readonly hashes: StemHashes;
   /** The shard begins anew: its position is forgotten. */
   readonly forget: (shard: number) => Promise<void>;
-  /** Behind each step, with the time that it took: resolves when chat leaves time for the next one. */
+  /** Behind each step, with the time that it took: resolves when chat leaves time for the next one. NotHeld ends all. */
   readonly rest: (workedMs: number) => Promise<void>;
+  /** All is taken and nothing has happened since, so that rounds do not look. */
+  readonly isCalm: () => boolean;
   readonly clock: Clock;
 }
 
@@ -84,7 +86,7 @@ export class SearchIndexer implements Consumer {
   }
 
   async rested(isComplete: boolean, beganMs: number): Promise<number> {
-    if (isComplete) this.#completeTimeMs = beganMs;
+    if (isComplete || this.#parts.isCalm()) this.#completeTimeMs = beganMs;
     return LOOK_MS;
   }
 

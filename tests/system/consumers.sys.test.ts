@@ -107,6 +107,7 @@ describe('workers that share shards', () => {
     }
     await one.forget(3);
     assert.ok(!(await one.holdAsBefore()), 'a position was forgotten');
+    await one.hold();
     await one.save(all);
     await pass(8000);
     assert.ok(!(await one.holdAsBefore()), 'its leases ran out');
@@ -114,6 +115,22 @@ describe('workers that share shards', () => {
     assert.ok(await one.holdAsBefore());
     assert.deepEqual(await shardsOf(await worker('two')), []);
     assert.ok(!(await one.holdAsBefore()), 'another one waits for its part');
+  });
+
+  it('one that is busy for long learns when it is to have other shards', async () => {
+    const one = await worker('one');
+    await one.hold();
+    assert.ok(await one.isSettled(SHARDS));
+    await one.forget(3);
+    assert.ok(!(await one.isSettled(SHARDS)), 'a position was forgotten');
+    await one.hold();
+    const two = await worker('two');
+    await two.hold();
+    assert.ok(!(await one.isSettled(SHARDS)), 'another one waits for its part');
+    for (const each of [one, two]) await each.hold();
+    assert.ok(await one.isSettled(SHARDS / 2));
+    await two.release();
+    assert.ok(!(await one.isSettled(SHARDS / 2)), 'shards are free');
   });
 
   it('one that leaves gives its shards up at once', async () => {
