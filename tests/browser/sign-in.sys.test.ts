@@ -250,8 +250,7 @@ describe('groups that follow the provider', () => {
   const ask = (to: string, body?: unknown): Promise<unknown> =>
     call(to.replace(' ', ` ${server.url}/v1/conversations`), body, owner.token);
   const make = async (group: object): Promise<string> =>
-    ((await ask('POST ', group)) as { conversationId: string })
-      .conversationId;
+    ((await ask('POST ', group)) as { conversationId: string }).conversationId;
 
   async function signInWith(named: readonly string[]): Promise<void> {
     provider.people.set('ada', { name: 'Ada Lund', groups: named });
@@ -263,8 +262,9 @@ describe('groups that follow the provider', () => {
     await page.goto(url);
     await signInThere(page, 'ada');
     await page.waitForURL(`${back}?**`);
-    ada = (await auth.continueSignIn({ ticket, returnedUrl: page.url() })).userId;
+    const returnedUrl = page.url();
     await page.close();
+    ada = (await auth.continueSignIn({ ticket, returnedUrl })).userId;
   }
 
   /** What the audit log has of her groups, sorted, once it is so much. */
@@ -291,8 +291,12 @@ describe('groups that follow the provider', () => {
 
   before(async () => {
     await provider.start();
-    const more = { PARLEY_ENCRYPTION: 'on', PARLEY_GROUP_MEMBERS_MAX: '2' };
-    server = new RunningServer({ ...provider.settings, ...more });
+    server = new RunningServer({
+      ...provider.settings,
+      PARLEY_OIDC_REQUIRED_GROUP: 'crew',
+      PARLEY_ENCRYPTION: 'on',
+      PARLEY_GROUP_MEMBERS_MAX: '2',
+    });
     await server.start();
     browser = await openBrowser();
     // Who makes an encrypted group needs keys, which the web client makes.
@@ -331,7 +335,7 @@ describe('groups that follow the provider', () => {
   ];
 
   it('a sign-in adds to them, and one that is full, encrypted or unknown is named and holds nobody up', async () => {
-    await signInWith(['deck', 'cn=galley', 'new', 'unmapped']);
+    await signInWith(['crew', 'deck', 'cn=galley', 'new', 'unmapped']);
     assert.deepEqual(await noted(FIRST.length), FIRST);
     assert.deepEqual(await hers(), ['deck', 'galley']);
     assert.match(
@@ -342,10 +346,16 @@ describe('groups that follow the provider', () => {
 
   it('the next one removes from those that were lost, and leaves all others alone', async () => {
     await ask(`POST /${groups.unmapped}/members`, { userIds: [ada] });
-    await signInWith(['night watch']);
+    await signInWith(['crew', 'night watch']);
     const all = [...FIRST, 'galley user.group.removed done'].toSorted();
     assert.deepEqual(await noted(all.length), all);
     assert.deepEqual(await hers(), ['deck', 'unmapped']);
+  });
+
+  it('who is not let in any more leaves them all, and joins none', async () => {
+    await assert.rejects(signInWith(['deck', 'cn=galley']), { reason: 'NOT_ADMITTED' });
+    assert.ok((await noted(FIRST.length + 2)).includes('deck user.group.removed done'));
+    assert.deepEqual(await hers(), ['unmapped']);
   });
 });
 

@@ -60,6 +60,11 @@ export class ProviderAccounts {
     return this.#withRole(row, person);
   }
 
+  /** The account of somebody who has one and is not let in any more; undefined = they are, or have none. */
+  async turnedAway(person: ProviderPerson): Promise<UserId | undefined> {
+    return this.#isAdmitted(person) ? undefined : (await this.#linked(person))?.userId;
+  }
+
   async #withRole(row: AccountRow, { groups }: ProviderPerson): Promise<AccountRow> {
     const { roles, clock, rules } = this.#parts;
     const { oidcAdminGroup: group } = rules;
@@ -70,9 +75,14 @@ export class ProviderAccounts {
     return { ...row, role };
   }
 
-  #mustBeAdmitted({ groups }: ProviderPerson): void {
+  #isAdmitted({ groups }: ProviderPerson): boolean {
     const { oidcRequiredGroup: group } = this.#parts.rules;
-    if (group !== '' && !groups.includes(group))
+    return group === '' || groups.includes(group);
+  }
+
+  #mustBeAdmitted(person: ProviderPerson): void {
+    const { oidcRequiredGroup: group } = this.#parts.rules;
+    if (!this.#isAdmitted(person))
       throw new ParleyError('NOT_ADMITTED', `only members of the group ${group} are let in`, {
         group,
       });
