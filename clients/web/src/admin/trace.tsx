@@ -54,7 +54,9 @@ function Way({ message }: { message: string }): ReactNode {
   return (
     <>
       <Part title={say.wayOf} note={say.recipientsOf(delivered, read, recipients)}>
-        <a href={linkTo('people', senderId)}>{senderName || senderId}</a>
+        <p>
+          {say.writtenBy} <a href={linkTo('people', senderId)}>{senderName || senderId}</a>
+        </p>
         <Hops hops={hops} times={stepsOf(hops)} />
       </Part>
       {to.map(({ userId, userName, state = '', hops: own = [] }) => (
@@ -89,7 +91,7 @@ function Hops({
   return (
     <ol className="admin-rows">
       {hops.map(({ what = '', timeMs, node = 0, text }, i) => (
-        <li key={i} className="admin-row">
+        <li key={i} className="admin-row hop">
           <span className="stack grow">
             <span>
               {[say.hops[what] ?? what, node === 0 ? '' : say.onNode(node)]

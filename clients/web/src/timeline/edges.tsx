@@ -67,9 +67,15 @@ function Beginning({ info, title }: Pick<EdgeProps, 'info' | 'title'>): ReactNod
       <h2>
         <bdi>{title}</bdi>
       </h2>
-      <p>
-        {wouldBeginClear(info) ? `${words.firstDecides} ${words.seeWhyPlain}` : words.writeFirst}
-      </p>
+      {wouldBeginClear(info) ? (
+        <p className="warning">
+          <Icon name="unlocked" />
+          <b>{words.firstDecides}</b>
+          {info.plainBecause === 'here' ? words.ownDeviceInTheWay : words.deviceInTheWay(title)}
+        </p>
+      ) : (
+        <p>{words.writeFirst}</p>
+      )}
     </div>
   );
 }

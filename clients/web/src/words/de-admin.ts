@@ -165,6 +165,7 @@ export const deAdmin: typeof enAdmin = {
   messageIdHint: 'Ihre Kennung, oder cnv_…/12',
   trace: 'Verfolgen',
   wayOf: 'Ihr Weg',
+  writtenBy: 'Geschrieben von',
   recipientsOf: (delivered, read, of) =>
     `${delivered} von ${of} haben sie, ${read} haben sie gelesen`,
   notifications: 'Mitteilungen',
@@ -229,7 +230,7 @@ export const deAdmin: typeof enAdmin = {
   isMaking: 'Es wird gerade eine gemacht.',
   backupFault: (why) => `Der letzte Versuch scheiterte: ${why}`,
   noBackups: 'Noch keine.',
-  backupFacts: (size, fresh) => `${size}, davon ${fresh} neu`,
+  backupFacts: (size, fresh) => `enthält ${size}, belegte ${fresh} neu`,
   untested: 'noch nicht geprüft',
   testedAt: (when) => `${when} zur Probe zurückgeholt`,
   testFailed: (why) => `die Probe scheiterte: ${why}`,

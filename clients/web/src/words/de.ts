@@ -186,7 +186,10 @@ export const de: Words = {
   writeFirst: 'Noch keine Nachrichten. Schreib die erste.',
   firstDecides:
     'Die erste Nachricht entscheidet: Wenn du jetzt schreibst, bleibt dieser Chat für immer unverschlüsselt.',
-  seeWhyPlain: 'In den Details steht, woran es liegt.',
+  ownDeviceInTheWay:
+    'Soll er verschlüsselt sein, öffne Parley erst auf all deinen Geräten, oder melde sie ab.',
+  deviceInTheWay: (name) =>
+    `Soll er verschlüsselt sein, warte, bis ${name} Parley auf allen Geräten geöffnet hat.`,
   newMessages: (count) =>
     count > 0 ? many(count, 'neue Nachricht', 'neue Nachrichten') : 'Neue Nachrichten',
   waitingForNetwork: (count) =>

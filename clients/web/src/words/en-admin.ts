@@ -170,6 +170,7 @@ export const enAdmin = {
   messageIdHint: 'Its id, or cnv_…/12',
   trace: 'Trace it',
   wayOf: 'Its way',
+  writtenBy: 'Written by',
   recipientsOf: (delivered: number, read: number, of: number) =>
     `${delivered} of ${of} have it, ${read} read it`,
   notifications: 'Notifications',
@@ -235,7 +236,7 @@ export const enAdmin = {
   isMaking: 'One is being made.',
   backupFault: (why: string) => `The last attempt failed: ${why}`,
   noBackups: 'None yet.',
-  backupFacts: (size: string, fresh: string) => `${size}, ${fresh} of it new`,
+  backupFacts: (size: string, fresh: string) => `holds ${size}, took ${fresh} of new space`,
   untested: 'not tested yet',
   testedAt: (when: string) => `restored as a test ${when}`,
   testFailed: (why: string) => `the test failed: ${why}`,

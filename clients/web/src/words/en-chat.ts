@@ -172,7 +172,9 @@ export const enChat = {
   writeFirst: 'No messages yet. Write the first one.',
   firstDecides:
     'The first message decides: if you write now, this chat stays unencrypted for good.',
-  seeWhyPlain: 'Its details say what is in the way.',
+  ownDeviceInTheWay: 'To encrypt it, first open Parley on all your devices, or sign them out.',
+  deviceInTheWay: (name: string) =>
+    `To encrypt it, wait until ${name} has opened Parley on all their devices.`,
   newMessages: (count: number) =>
     count > 0 ? many(count, 'new message', 'new messages') : 'New messages',
   waitingForNetwork: (count: number) =>
