@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'mocha';
 import { seededRandom } from '../../core/testing/seeded-random.ts';
 import { coresFor, costsIn, shippedCostsFile, type Costs } from './costs.ts';
-import { fitCosts, type Run, type Runs } from './fit.ts';
+import { busyShareOf, fitCosts, type Run, type Runs } from './fit.ts';
 import { USUAL_HABITS, type Mix } from './habits.ts';
-import { planFor, type Question } from './plan.ts';
+import { planFor, type Plan, type Question } from './plan.ts';
 import { climb, fitting, judged, type Facts, type Tried } from './this-machine.ts';
 import { trafficOf } from './traffic.ts';
 import { byPart, searchWorkOf, sumOf, workOf } from './work.ts';
@@ -18,6 +18,7 @@ const COSTS: Costs = {
   machine: 'made up',
   gatherMs: 2,
   fullGatherMs: 16,
+  furtherNodeMs: 2,
   unitUs: {
     gateway: { seconds: 2000, turns: 100, slabs: 20, messages: 15, deliveries: 8, marks: 10 },
     store: { seconds: 9000, turns: 150, slabs: 10, messages: 30, copies: 20, marks: 8 },
@@ -27,7 +28,7 @@ const COSTS: Costs = {
     database: { seconds: 1000 },
   },
   searchUs: byPart((part) => ({ seconds: 0, messages: part === 'main' ? 200 : 0 })),
-  calmP99Ms: [10, 15, 20],
+  p99Ms: { calm: 5, busy: 50, full: 120 },
 };
 const QUESTION: Question = {
   users: 1000,
@@ -111,38 +112,40 @@ describe('fitting costs to runs', function () {
     const shape = { nodes, shards: 16, replicas: Math.min(nodes, 3) };
     const demand = { messagesPerSecond, connections: 200 };
     const isPaced = messagesPerSecond < 6000;
-    const works = workOf(
-      trafficOf(shape, mix),
-      demand,
-      isPaced ? COSTS.gatherMs : COSTS.fullGatherMs,
-    );
+    const gatherMs = isPaced ? COSTS.gatherMs : 14 + 2 * nodes;
+    const works = workOf(trafficOf(shape, mix), demand, gatherMs);
+    const entries = messagesPerSecond * (1 + mix.marks);
+    const syncsPerSecond = 1000 / (gatherMs + 1000 / entries);
     const search = hasSearch ? searchWorkOf(shape, demand) : {};
     const cores = byPart(
       (part) =>
         sumOf(works, (work) => coresFor(work[part], COSTS.unitUs[part])) / nodes +
         coresFor(search, COSTS.searchUs[part]),
     );
-    return {
-      shape,
-      mix,
-      ...demand,
-      cores,
-      isPaced,
-      coresLeft: 100,
-      p99Ms: 10,
-      syncsPerSecond: 62.5,
-    };
+    const run = { shape, mix, ...demand, cores, isPaced, coresLeft: 4, syncsPerSecond, p99Ms: 0 };
+    const aloneMs = isPaced ? 5 * 10 ** busyShareOf(run) : 120;
+    return { ...run, p99Ms: aloneMs * Math.min(nodes, 2) };
   }
 
-  it('finds costs by which a larger cluster than was run is predicted', () => {
+  function madeUpRuns(): Runs {
     const runs = [1, 2, 3].flatMap((nodes) => [
       ...[0, 300, 6000].map((rate) => runOf(nodes, rate, DIRECTS)),
       runOf(nodes, 2000, { ...DIRECTS, marks: 1 }),
       runOf(nodes, 400, { ...DIRECTS, groupShare: 1 }),
     ]);
     const withSearch = [0, 500].map((rate) => runOf(1, rate, DIRECTS, true));
-    const costs = fitCosts({ machine: 'made up', runs, withSearch });
-    assert.deepEqual([costs.gatherMs, costs.fullGatherMs], [2, 16]);
+    return { machine: 'made up', runs, withSearch };
+  }
+
+  it('a stall in two of the runs changes no P99', () => {
+    const made = madeUpRuns();
+    const runs = made.runs.map((run, i) => (i === 1 || i === 6 ? { ...run, p99Ms: 900 } : run));
+    assert.deepEqual(fitCosts({ ...made, runs }).p99Ms, COSTS.p99Ms);
+  });
+
+  it('finds costs by which a larger cluster than was run is predicted', () => {
+    const costs = fitCosts(madeUpRuns());
+    assert.deepEqual([costs.gatherMs, costs.fullGatherMs, costs.furtherNodeMs], [2, 16, 2]);
     const asked = { ...QUESTION, users: 2e6, nodes: 8, habits: USUAL_HABITS };
     near(planFor({ ...asked, costs }).nodeCores, planFor(asked).nodeCores, 0.05);
   });
@@ -183,6 +186,16 @@ describe('a plan', function () {
     assert.ok(most(120, 8) < 5 * most(12, 8));
   });
 
+  it('batches grow with the Links of a node, so many Links alone do not fill it', () => {
+    // The leader of the first shard has 254 Links. In turns of 16 ms their slabs would take more than its thread has.
+    const store = { seconds: 9000, slabs: 40, messages: 30 };
+    const costs = { ...COSTS, unitUs: { ...byPart(() => ({})), store } };
+    const most = (nodes: number, furtherNodeMs: number): number =>
+      planFor({ ...QUESTION, nodes, costs: { ...costs, furtherNodeMs } }).messagesPerSecondMax;
+    assert.ok(most(255, 2) > 10 * most(3, 2));
+    assert.ok(most(255, 2) > 2 * most(255, 0));
+  });
+
   it('1,000 nodes are simulated, cannot be built, and most of them would lead nothing', () => {
     const plan = planFor({ ...QUESTION, nodes: 1000 });
     assert.deepEqual([plan.canBeBuilt, plan.fits, plan.shards], [false, false, 256]);
@@ -213,6 +226,19 @@ describe('a plan', function () {
     near((p99(1000, 10) ?? 0) - (p99(1000) ?? 0), 20, 0.02);
     assert.ok((p99(5e6) ?? 0) > (p99(1000) ?? Infinity));
     assert.equal(p99(1e9), null);
+  });
+
+  it('P99 goes from that of calm nodes to that of full ones', () => {
+    const habits = { ...QUESTION.habits, peak: 1, onlineShare: 0 };
+    const at = (perSecond: number): Plan =>
+      planFor({
+        ...QUESTION,
+        nodes: 3,
+        users: 86_400,
+        habits: { ...habits, messagesEach: perSecond },
+      });
+    near(at(1).p99Ms ?? 0, 2 * COSTS.p99Ms.calm, 0.15);
+    near(at(at(1).messagesPerSecondMax).p99Ms ?? 0, 2 * COSTS.p99Ms.full, 0.02);
   });
 });
 

@@ -1,21 +1,23 @@
 /** What each unit of work (work.ts) costs on one kind of machine, and how such costs are read from a file. */
 import { fileURLToPath } from 'node:url';
 import { ParleyError } from '../../core/errors.ts';
-import { PARTS, UNITS, byPart, sumOf, type Part, type Units } from './work.ts';
+import { HEARTBEAT_MS, PARTS, UNITS, byPart, sumOf, type Part, type Units } from './work.ts';
 
 export interface Costs {
   /** The processor that they were measured on. */
   readonly machine: string;
   /** What comes within this time shares a turn and a slab, while a node has time to spare. */
   readonly gatherMs: number;
-  /** The same where it has none: its threads then wait for their turns, and more gathers. */
+  /** The same on a single node that is full: its turns are longer, and more gathers in them. */
   readonly fullGatherMs: number;
+  /** What each further node adds to that: a turn serves all Links. */
+  readonly furtherNodeMs: number;
   /** Processor time of one unit. */
   readonly unitUs: Readonly<Record<Part, Units>>;
   /** What the index of search adds: `seconds` for each shard that it follows, and `messages`. */
   readonly searchUs: Readonly<Record<Part, Units>>;
-  /** From sender to receiver where nothing is busy, with one, two, and three or more nodes. */
-  readonly calmP99Ms: readonly number[];
+  /** From sender to receiver on one node: where nothing is busy, where no time is left to spare, and when it is full. */
+  readonly p99Ms: Readonly<Record<'calm' | 'busy' | 'full', number>>;
 }
 
 /** The costs that come with Parley: what `--save-costs` wrote on the machine of docs/MEASURED.md. */
@@ -25,6 +27,16 @@ export function shippedCostsFile(): string {
 
 export function coresFor(work: Units, unitUs: Units): number {
   return sumOf(UNITS, (unit) => (work[unit] ?? 0) * (unitUs[unit] ?? 0)) / 1e6;
+}
+
+/** Turns of a full node grow with its Links, until heartbeats would be late. */
+export function longestTurnMs({ fullGatherMs, furtherNodeMs }: Costs, nodes: number): number {
+  return Math.max(fullGatherMs, Math.min(HEARTBEAT_MS, fullGatherMs + (nodes - 1) * furtherNodeMs));
+}
+
+/** A message waits in a cluster for a follower and for Links too: twice as long as on one node. */
+export function waitsOn(nodes: number): number {
+  return nodes === 1 ? 1 : 2;
 }
 
 /** Refuses with BAD_FIELD, and names what is wrong in the file. */
@@ -47,6 +59,8 @@ export function costsIn(text: string, file: string): Costs {
     return isAmount ? value : refuse(`${path.join('.')} is not a number from 0 on`);
   };
   const gatherMs = amount('gatherMs');
+  const fullGatherMs = amount('fullGatherMs');
+  if (fullGatherMs < gatherMs) refuse('fullGatherMs is less than gatherMs');
   const unitsAt = (name: string): Record<Part, Units> =>
     byPart((part) => {
       const named = UNITS.filter((one) => one === 'seconds' || at(name, part, one) !== undefined);
@@ -58,9 +72,14 @@ export function costsIn(text: string, file: string): Costs {
   return {
     machine: typeof machine === 'string' ? machine : refuse('machine is not a text'),
     gatherMs,
-    fullGatherMs: amount('fullGatherMs'),
+    fullGatherMs,
+    furtherNodeMs: amount('furtherNodeMs'),
     unitUs,
     searchUs: unitsAt('searchUs'),
-    calmP99Ms: [0, 1, 2].map((i) => amount('calmP99Ms', i)),
+    p99Ms: {
+      calm: amount('p99Ms', 'calm'),
+      busy: amount('p99Ms', 'busy'),
+      full: amount('p99Ms', 'full'),
+    },
   };
 }

@@ -1,7 +1,7 @@
 /** Finds the costs with which the simulation comes closest to real runs. */
-import { coresFor, type Costs } from './costs.ts';
+import { coresFor, waitsOn, type Costs } from './costs.ts';
 import type { Mix } from './habits.ts';
-import { trafficOf, type Shape, type Traffic } from './traffic.ts';
+import { trafficOf, type Shape } from './traffic.ts';
 import {
   PARTS,
   THREADS,
@@ -40,60 +40,76 @@ export interface Runs {
   readonly withSearch: readonly Run[];
 }
 
-const GATHER_MS = [0.5, 1, 1.5, 2, 3, 4, 6];
-const FULL_GATHER_MS = [8, 16, 32, 64, 128];
 const ROUNDS = 2000;
 /** An error counts by its share of what was measured; of less than this, as of this. */
 const CORES_MIN = 0.02;
-/** Nodes that share a machine take what is left of it for smaller batches: beyond this a run shows that, not costs. */
-const CALM_SHARE_MAX = 0.8;
 
 export function fitCosts({ machine, runs, withSearch }: Runs): Costs {
-  const simulated = (run: Run): Simulated => ({ run, traffic: trafficOf(run.shape, run.mix) });
   const all = runs.map(simulated);
-  const telling = all.filter(({ run }) => !run.isPaced || busyShareOf(run) <= CALM_SHARE_MAX);
-  const tried = GATHER_MS.flatMap((gatherMs) =>
-    FULL_GATHER_MS.map((fullGatherMs) => {
-      const works = telling.map((one) => meanWork(one, one.run.isPaced ? gatherMs : fullGatherMs));
-      const fits = byPart((part) =>
-        fitPart(works.map(({ run, work }) => ({ work: work[part], cores: run.cores[part] }))),
-      );
-      return { gatherMs, fullGatherMs, fits, error: sumOf(PARTS, (part) => fits[part].error) };
-    }),
+  const unitUs = byPart((part) =>
+    fitPart(all.map(({ run, work }) => ({ work: work[part], cores: run.cores[part] }))),
   );
-  const { gatherMs, fullGatherMs, fits } = tried.reduce((one, other) =>
-    other.error < one.error ? other : one,
-  );
-  const unitUs = byPart((part) => fits[part].unitUs);
-  const searched = withSearch.map((run) => meanWork(simulated(run), gatherMs));
-  const searchUsOf = (part: Part): Units =>
+  const searched = withSearch.map(simulated);
+  const searchUs = byPart((part) =>
     fitPart(
       searched.map(({ run, work }) => ({
         work: searchWorkOf(run.shape, run),
         cores: Math.max(0, run.cores[part] - coresFor(work[part], unitUs[part])),
       })),
-    ).unitUs;
-  // What was seen, without the part that the load explains.
-  const calmP99Of = (one: Simulated): number => {
-    const { run, work } = meanWork(one, fullGatherMs);
-    const cores = byPart((part) => coresFor(work[part], unitUs[part]));
-    return run.p99Ms * (1 - Math.min(CALM_SHARE_MAX, busyShareOf({ ...run, cores })));
-  };
-  const paced = all.filter(({ run }) => run.isPaced && run.messagesPerSecond > 0);
-  const calmP99Ms = [1, 2, 3].map((nodes) =>
-    rounded(medianOf(paced.filter(({ run }) => run.shape.nodes === nodes).map(calmP99Of))),
+    ),
   );
-  return { machine, gatherMs, fullGatherMs, unitUs, searchUs: byPart(searchUsOf), calmP99Ms };
+  const written = all.filter(({ run }) => run.messagesPerSecond > 0);
+  const gatherMs = rounded(
+    medianOf(written.filter(({ run }) => run.isPaced).map((one) => one.gatherMs)),
+  );
+  const full = written.filter(({ run }) => !run.isPaced);
+  const turns = lineThrough(full.map((one) => ({ x: one.run.shape.nodes - 1, y: one.gatherMs })));
+  return {
+    machine,
+    gatherMs,
+    fullGatherMs: Math.max(gatherMs, rounded(turns.atZero)),
+    furtherNodeMs: rounded(turns.slope),
+    unitUs,
+    searchUs,
+    p99Ms: fitP99([...runs, ...withSearch]),
+  };
 }
 
-interface Simulated {
-  readonly run: Run;
-  readonly traffic: Traffic;
-}
-
-function meanWork({ run, traffic }: Simulated, gatherMs: number): { run: Run; work: Work } {
+/** The work of a run's average node, in batches as large as the run had them. */
+function simulated(run: Run): { run: Run; gatherMs: number; work: Work } {
+  const traffic = trafficOf(run.shape, run.mix);
+  const held = sumOf(traffic.stores, ({ held: { messages, marks } }) => messages + marks);
+  const entries = (run.messagesPerSecond * held) / run.shape.nodes;
+  // From one sync to the next a store waits for an entry, and then gathers those that follow it.
+  const betweenMs = 1000 / run.syncsPerSecond - 1000 / entries;
+  const gatherMs = Number.isFinite(betweenMs) ? Math.max(0, betweenMs) : 0;
   const nodes = workOf(traffic, run, gatherMs);
-  return { run, work: byPart((part) => meanOf(nodes.map((node) => node[part]))) };
+  return { run, gatherMs, work: byPart((part) => meanOf(nodes.map((node) => node[part]))) };
+}
+
+/** The logarithm of P99 is a line over the busy share. */
+function fitP99(runs: readonly Run[]): Costs['p99Ms'] {
+  const aloneMs = ({ p99Ms, shape }: Run): number => p99Ms / waitsOn(shape.nodes);
+  const paced = runs.filter(({ isPaced, p99Ms }) => isPaced && p99Ms > 0);
+  const { atZero, slope } = lineThrough(
+    paced.map((run) => ({ x: busyShareOf(run), y: Math.log(aloneMs(run)) })),
+  );
+  const calm = Math.exp(atZero);
+  const busy = calm * Math.exp(slope);
+  const full = medianOf(runs.filter(({ isPaced }) => !isPaced).map(aloneMs));
+  return { calm: rounded(calm), busy: rounded(busy), full: rounded(Math.max(busy, full)) };
+}
+
+/** Never falling. By medians (Siegel's repeated median): one stall of the disk makes a run's delays many times as long. */
+function lineThrough(points: readonly { readonly x: number; readonly y: number }[]): {
+  readonly atZero: number;
+  readonly slope: number;
+} {
+  const slopes = points.map(({ x, y }) =>
+    medianOf(points.filter((to) => to.x !== x).map((to) => (to.y - y) / (to.x - x))),
+  );
+  const slope = Math.max(0, medianOf(slopes));
+  return { atZero: medianOf(points.map(({ x, y }) => y - slope * x)), slope };
 }
 
 function meanOf(works: readonly Units[]): Units {
@@ -102,10 +118,7 @@ function meanOf(works: readonly Units[]): Units {
 }
 
 /** Least squares without negative costs: each cost in turn becomes the best beside the others. */
-function fitPart(points: readonly { readonly work: Units; readonly cores: number }[]): {
-  readonly unitUs: Units;
-  readonly error: number;
-} {
+function fitPart(points: readonly { readonly work: Units; readonly cores: number }[]): Units {
   const weights = points.map(({ cores }) => 1 / Math.max(cores, CORES_MIN));
   const weighted = (of: (point: (typeof points)[number]) => number): number[] =>
     points.map((point, i) => of(point) * (weights[i] ?? 0));
@@ -121,9 +134,7 @@ function fitPart(points: readonly { readonly work: Units; readonly cores: number
       for (let i = 0; i < left.length; i++)
         left[i] = (left[i] ?? 0) - step * (column.values[i] ?? 0);
     }
-  const unitUs: Units = Object.fromEntries(columns.map(({ unit, us }) => [unit, rounded(us)]));
-  const errors = weighted(({ work, cores }) => coresFor(work, unitUs) - cores);
-  return { unitUs, error: dot(errors, errors) };
+  return Object.fromEntries(columns.map(({ unit, us }) => [unit, rounded(us)]));
 }
 
 function dot(one: readonly number[], other: readonly number[]): number {

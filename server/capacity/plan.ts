@@ -1,7 +1,7 @@
 /** How full a cluster of some size is with so many users, and the smallest that has space for them. */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
 import { CONFIG_TABLE } from '../config-table.ts';
-import { coresFor, type Costs } from './costs.ts';
+import { coresFor, longestTurnMs, waitsOn, type Costs } from './costs.ts';
 import { rounded } from './fit.ts';
 import {
   LOG_BYTES,
@@ -85,6 +85,8 @@ const SIZES_TRIED = [1, 3, 4, 5, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, NOD
 const SHARDS_EACH = 4;
 /** Gateway to leader, leader to follower and back, leader to gateway. */
 const ROUND_TRIPS = 2;
+/** Of the largest cluster that costs are measured on. */
+const MEASURED_NODES = 3;
 const HALVINGS = 40;
 const SEARCHED_MAX = 1e12;
 
@@ -116,15 +118,13 @@ function planOf(question: Question, nodes: number): Plan {
   const shape = { nodes, shards: question.shards ?? shards, replicas };
   const traffic = trafficOf(shape, habits);
   const loadWith = (count: number): Load => loadOf(question, traffic, count);
-  const { demand, cores, used, diskBytes, memoryBytes } = loadWith(users);
+  const { demand, used, diskBytes, memoryBytes } = loadWith(users);
   const usersMax = Math.floor(mostWith((count) => mostUsed(loadWith(count).used)[1] <= 1));
-  // Without the small batches that a node affords while it has time, this much of it is taken.
-  const loadShareAt = (messagesPerSecond: number): number =>
-    coresOf(question, traffic, { ...demand, messagesPerSecond }, costs.fullGatherMs).busyShare;
-  const loadShare = loadShareAt(demand.messagesPerSecond);
-  const isTaken = (messagesPerSecond: number): boolean => loadShareAt(messagesPerSecond) <= 1;
-  const calmMs = costs.calmP99Ms[Math.min(nodes, costs.calmP99Ms.length) - 1] ?? 0;
-  const wayMs = nodes === 1 ? 0 : ROUND_TRIPS * machine.roundTripMs;
+  const gatherMsMax = longestTurnMs(costs, nodes);
+  const isTaken = (messagesPerSecond: number): boolean =>
+    coresOf(question, traffic, { ...demand, messagesPerSecond }, gatherMsMax).busyShare <= 1;
+  const longerMs = longerTurnMs(question, traffic, demand);
+  const cores = coresOf(question, traffic, demand, costs.gatherMs + longerMs);
   const canBeBuilt = nodes <= NODES_MAX;
   return {
     fits: canBeBuilt && mostUsed(used)[1] <= 1,
@@ -132,7 +132,9 @@ function planOf(question: Question, nodes: number): Plan {
     ...shape,
     messagesPerSecond: rounded(demand.messagesPerSecond),
     connections: Math.round(demand.connections),
-    p99Ms: loadShare < 1 ? rounded(calmMs / (1 - loadShare) + wayMs) : null,
+    p99Ms: isTaken(demand.messagesPerSecond)
+      ? p99MsOf(question, nodes, { longerMs, ...cores })
+      : null,
     diskBytes: Math.ceil(diskBytes),
     memoryBytes: Math.ceil(memoryBytes),
     nodeCores: rounded(Math.min(cores.mean, machine.cores)),
@@ -147,9 +149,33 @@ function planOf(question: Question, nodes: number): Plan {
   };
 }
 
+/** Turns of a node without time to spare grow until it keeps up. By how much. */
+function longerTurnMs(question: Question, traffic: Traffic, demand: Demand): number {
+  const { costs } = question;
+  const mostMs = longestTurnMs(costs, traffic.shape.nodes) - costs.gatherMs;
+  const isBehind = (us: number): boolean =>
+    us <= mostMs * 1000 &&
+    coresOf(question, traffic, demand, costs.gatherMs + us / 1000).busyShare > 1;
+  return mostWith(isBehind) / 1000;
+}
+
+/** Waits multiply as a node gets busy, and then grow with its turns. */
+function p99MsOf(
+  { costs, machine }: Question,
+  nodes: number,
+  { busyShare, longerMs }: { readonly busyShare: number; readonly longerMs: number },
+): number {
+  const { calm, busy, full } = costs.p99Ms;
+  const measuredLongerMs = longestTurnMs(costs, Math.min(nodes, MEASURED_NODES)) - costs.gatherMs;
+  const fullShare = measuredLongerMs === 0 ? 0 : longerMs / measuredLongerMs;
+  const share = Math.min(1, busyShare);
+  const aloneMs = calm ** (1 - share) * busy ** share + fullShare * (full - busy);
+  const wayMs = nodes === 1 ? 0 : ROUND_TRIPS * machine.roundTripMs;
+  return rounded(aloneMs * waitsOn(nodes) + wayMs);
+}
+
 interface Load {
   readonly demand: Demand;
-  readonly cores: Cores;
   readonly used: Plan['used'];
   readonly diskBytes: number;
   readonly memoryBytes: number;
@@ -159,7 +185,9 @@ function loadOf(question: Question, traffic: Traffic, users: number): Load {
   const { habits, machine } = question;
   const connections = users * habits.onlineShare;
   const demand = { messagesPerSecond: users * peakRateEach(habits), connections };
-  const cores = coresOf(question, traffic, demand, question.costs.gatherMs);
+  // A node spends what it has to spare on small batches. That is given back under load, and so it is not counted.
+  const gatherMs = longestTurnMs(question.costs, traffic.shape.nodes);
+  const cores = coresOf(question, traffic, demand, gatherMs);
   const connectionsEach = connections / traffic.stores.length;
   // Gateways tell all their users to all stores, so routes do not get fewer with more nodes.
   const routeBytes = connections * SIZES.routeBytes;
@@ -179,7 +207,7 @@ function loadOf(question: Question, traffic: Traffic, users: number): Load {
     routes: routeBytes / SIZES.heapBytes / USED_SHARE_MAX,
     disk: diskBytes / (machine.diskBytes ?? Infinity),
   };
-  return { demand, cores, used, diskBytes, memoryBytes };
+  return { demand, used, diskBytes, memoryBytes };
 }
 
 interface Cores {

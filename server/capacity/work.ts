@@ -39,8 +39,9 @@ export interface Demand {
   readonly connections: number;
 }
 
+export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
 /** A heartbeat and its answer, between two stores with a shard in common. Those of all shards go together. */
-const HEARTBEATS_PER_SECOND = 2000 / (LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks);
+const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
 /** Any two stores tell each other the time. */
 const CLOCKS_PER_SECOND = 2;
 /** A store that leads tells every gateway how far it is. */

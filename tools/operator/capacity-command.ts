@@ -203,7 +203,7 @@ async function saveCosts(command: Command, options: Options, file: string): Prom
     );
   const { calibrate } = await import('../../server/capacity/calibration.ts');
   const runs = await inTrialPlace(command, options, (place) => {
-    say(`Measuring for about three minutes, with servers of its own in ${place.directory}.`);
+    say(`Measuring for about four minutes, with servers of its own in ${place.directory}.`);
     return calibrate(place, say);
   });
   const saved = { ...fitCosts(runs), ...runs };

@@ -3,7 +3,7 @@ import type { Costs } from '../../server/capacity/costs.ts';
 import { SIZES, USED_SHARE_MAX, type Habits } from '../../server/capacity/habits.ts';
 import { NODES_MAX, type Limit, type Plan, type Question } from '../../server/capacity/plan.ts';
 import type { Fitting, MachineLimit, Tried } from '../../server/capacity/this-machine.ts';
-import { PARTS, UNITS } from '../../server/capacity/work.ts';
+import { HEARTBEAT_MS, PARTS, UNITS } from '../../server/capacity/work.ts';
 import { about, exactly, percent, size } from './amounts.ts';
 import { counted, table } from './output.ts';
 
@@ -119,7 +119,7 @@ function assumptions(habits: Habits): readonly string[] {
 }
 
 function costsInWords(costs: Costs): string[] {
-  const { machine, unitUs, searchUs, gatherMs, fullGatherMs, calmP99Ms } = costs;
+  const { machine, unitUs, searchUs, gatherMs, fullGatherMs, furtherNodeMs, p99Ms } = costs;
   const titles = UNITS.map((unit) => unit.replace(/[A-Z]/, ' $&').toUpperCase());
   const cell = (us: number | undefined): string => (us === undefined ? '-' : about(us));
   const rows = PARTS.map((part) => [
@@ -136,7 +136,7 @@ function costsInWords(costs: Costs): string[] {
     'SECONDS: a second of running idle. TURNS: being woken. SLABS: a batch of records between threads or nodes.',
     'DELIVERIES: a message to one connection. MARKS: delivered or read. COPIES: a message, or a mark, to another replica.',
     'SEARCH: what its index takes for a shard in a second, and for a message.',
-    `What comes within ${gatherMs} ms goes together, on a full node within ${fullGatherMs} ms.`,
-    `P99 where nothing is busy, on 1, 2 and 3 nodes: ${calmP99Ms.map(about).join(', ')} ms.`,
+    `What comes within ${gatherMs} ms goes together, on a full node within ${fullGatherMs} ms and ${furtherNodeMs} more for each further node, up to ${HEARTBEAT_MS}.`,
+    `P99 on one node: ${about(p99Ms.calm)} ms where nothing is busy, ${about(p99Ms.busy)} ms without time to spare, ${about(p99Ms.full)} ms when full. In a cluster twice that.`,
   ];
 }
