@@ -66,6 +66,13 @@ END`);
       assert.match(await machine.sh('cd /root; parley user list'), /ana[\s\S]*bob/);
       // The server makes one of its own after its start, and no second one meanwhile.
       await eventually(() => machine.sh('cd /root; parley backup to'));
+      // The daily test follows by itself, with a PostgreSQL and a store of its own.
+      const listed = await eventually(async () => {
+        const list = await machine.sh('cd /root; parley backup list');
+        assert.match(list, /(passed|FAILED) on/);
+        return list;
+      });
+      assert.match(listed, /passed on/);
     });
     assert.equal(await machine.sh('find /var/lib/parley ! -user parley'), '');
   });
