@@ -89,6 +89,13 @@ describe('accounts of people from a provider', () => {
     assert.deepEqual(given, ['admin', '']);
   });
 
+  it('an operator who is no longer let in loses the role', async () => {
+    const { userId } = await accounts({ oidcAdminGroup: 'crew' }).accountOf(ADA, '');
+    const stricter = accounts({ oidcAdminGroup: 'crew', oidcRequiredGroup: 'others' });
+    assert.equal(await stricter.turnAway(ADA), userId);
+    assert.equal((await accounts().accountOf(ADA, '')).role, '');
+  });
+
   it('user names are made of what the provider calls people', () => {
     const named = (more: Partial<ProviderPerson>): string =>
       usernameFrom({ ...ADA, username: '', displayName: '', ...more });

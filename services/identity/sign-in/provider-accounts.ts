@@ -60,9 +60,13 @@ export class ProviderAccounts {
     return this.#withRole(row, person);
   }
 
-  /** The account of somebody who has one and is not let in any more; undefined = they are, or have none. */
-  async turnedAway(person: ProviderPerson): Promise<UserId | undefined> {
-    return this.#isAdmitted(person) ? undefined : (await this.#linked(person))?.userId;
+  /**
+   * Who has an account and is not let in any more loses the role that the provider gave. Answers that account;
+   * undefined = they are let in, or have none.
+   */
+  async turnAway(person: ProviderPerson): Promise<UserId | undefined> {
+    const row = this.#isAdmitted(person) ? undefined : await this.#linked(person);
+    return row && (await this.#withRole(row, { ...person, groups: [] })).userId;
   }
 
   async #withRole(row: AccountRow, { groups }: ProviderPerson): Promise<AccountRow> {

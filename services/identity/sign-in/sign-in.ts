@@ -146,7 +146,7 @@ export class SignIn implements SignInService {
     returned.search = queryOf(request.returnedUrl);
     const person = await this.#provider().person(returned.href, step.secrets);
     // Who is refused below may still be signed in on another device, and is to read none of these groups there.
-    const turnedAway = await this.#providerAccounts.turnedAway(person);
+    const turnedAway = await this.#providerAccounts.turnAway(person);
     if (turnedAway !== undefined) await this.#parts.followGroups?.(turnedAway, []);
     const row = await this.#providerAccounts.accountOf(person, request.inviteCode);
     // First, since it refuses an account that is suspended, which is to join nothing.
