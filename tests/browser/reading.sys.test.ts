@@ -179,7 +179,10 @@ describe('reading in a browser', () => {
     await ana.page.locator('.row[data-key]').last().focus();
     await ana.page.keyboard.press('e');
     await ana.page.keyboard.press('Enter');
-    assert.deepEqual(await ana.page.getByRole('menuitem').allInnerTexts(), ['Copy text', 'Read']);
+    assert.deepEqual(await ana.page.getByRole('menuitem').allInnerTexts(), [
+      'Copy text',
+      'Delivery details\nRead',
+    ]);
     await ana.page.keyboard.press('Escape');
     assert.equal(await composer(ana.page).inputValue(), '');
     await send(second, 'from the second tab');

@@ -1,7 +1,11 @@
 /** For tests: people who send files to a real server, through the public interface. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
 import { call } from '../../bench/accounts.ts';
+
+/** Seldom enough that a long wait does not use up its user's requests of a minute. */
+const LOOK_MS = 250;
 
 /** A server or one node of a cluster. */
 interface Reached {
@@ -102,6 +106,7 @@ export class Sender {
     for (;;) {
       const media = await this.get(`GET /v1/media/${mediaId}`);
       if (media['state'] !== 'processing') return media;
+      await pause(LOOK_MS);
     }
   }
 
