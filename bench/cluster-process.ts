@@ -5,6 +5,7 @@ import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { metricOf } from './fleet.ts';
 import {
   LOAD_SETTINGS,
   readyUrl,
@@ -21,6 +22,9 @@ const SERVES = /^node (\d+) serves: process (\d+), (\S+), (\S+)$/gm;
 /** Three nodes at once, on a machine that may be busy. */
 const SERVE_DEADLINE_MS = 180_000;
 const LOOK_MS = 20;
+const SETTLE_DEADLINE_MS = 120_000;
+/** A store hands over one shard a second: after this time without a change none is left. */
+const SETTLED_AFTER_MS = 2_500;
 
 export class ClusterProcess implements Cluster {
   /** Holds the data directory and the key file beside it. */
@@ -149,4 +153,27 @@ export async function startCluster(
     told: noCommands,
     stop: () => cluster.remove(),
   };
+}
+
+/**
+ * Waits until the nodes lead equal shares. The first two of a new cluster lead everything, and hand over ten seconds
+ * after the third has come: a load in that time would measure changes of leaders.
+ */
+export async function settled(server: ServerUnderLoad): Promise<ServerUnderLoad> {
+  const deadline = performance.now() + SETTLE_DEADLINE_MS;
+  let led: readonly number[] = [];
+  try {
+    while (performance.now() < deadline) {
+      const before = led.join();
+      led = await Promise.all(
+        server.nodeUrls.map((url) => metricOf(url, 'parley_store_shards_led')),
+      );
+      if (led.join() === before && Math.max(...led) - Math.min(...led) <= 1) return server;
+      await new Promise((done) => setTimeout(done, SETTLED_AFTER_MS));
+    }
+    throw new TypeError(`the nodes do not come to lead equal shares: ${led.join(', ')}`);
+  } catch (error) {
+    await server.stop();
+    throw error;
+  }
 }

@@ -8,7 +8,7 @@ import { K6_SCRIPTS, runK6 } from './k6-scripts.ts';
 import { medians } from './medians.ts';
 import type { BenchOptions, Report } from './options.ts';
 import { SCENARIOS } from './scenarios.ts';
-import { startCluster } from './cluster-process.ts';
+import { settled, startCluster } from './cluster-process.ts';
 import { tlsSettings } from './tls.ts';
 import { serverAt, startServer, type ServerUnderLoad } from './server-process.ts';
 
@@ -81,7 +81,7 @@ function serverFor(
     e2ee: { PARLEY_ENCRYPTION: 'on', PARLEY_RATE_LIMITS: 'off' },
   };
   const settings = { ...engine, ...own[name as keyof typeof own], ...(tls ? tlsSettings() : {}) };
-  return nodes === 1 ? startServer(settings) : startCluster(settings, nodes);
+  return nodes === 1 ? startServer(settings) : startCluster(settings, nodes).then(settled);
 }
 
 function number(name: string, fallback: number, doc: string): Option {
