@@ -5,10 +5,10 @@
  */
 import { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Link, LinkEvents } from '../../core/link.ts';
+import type { LinkEvents } from '../../core/link.ts';
 import { decodeError, encodeError } from '../../core/link-payload.ts';
 import { SLAB_BYTES, isWholeSlab, type Slab } from '../../core/record.ts';
-import { CreditWindow } from './credit-window.ts';
+import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 const PROTOCOL_VERSION = 1;
 const CONTROL = { hello: 1, credit: 2, close: 3 } as const;
@@ -26,7 +26,7 @@ export interface FrameCarrier {
   recycle(slab: Slab): void;
 }
 
-export class FramedLink implements Link {
+export class FramedLink implements RelayLink {
   readonly #carrier: FrameCarrier;
   readonly #window = new CreditWindow();
   #events: LinkEvents | undefined;
@@ -61,6 +61,11 @@ export class FramedLink implements Link {
 
   giveBack(slab: Slab): void {
     if (slab.buffer.byteLength === SLAB_BYTES) this.#carrier.recycle(slab);
+  }
+
+  withholdCredits(isOn: boolean): void {
+    this.#window.isWithholding = isOn;
+    this.#credit(this.#window.consumed(0));
   }
 
   close(reason?: ParleyError): void {
@@ -101,7 +106,11 @@ export class FramedLink implements Link {
     slab.used = bytes;
     const credit = this.#window.consumed(bytes);
     events.slab(slab);
-    if (credit > 0 && !this.#isClosed) this.#carrier.write(control(CONTROL.credit, credit));
+    this.#credit(credit);
+  }
+
+  #credit(bytes: number): void {
+    if (bytes > 0 && !this.#isClosed) this.#carrier.write(control(CONTROL.credit, bytes));
   }
 
   #controlled(slab: Slab, bytes: number, events: LinkEvents): void {

@@ -13,8 +13,8 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { invariant } from '../../core/invariant.ts';
-import type { Link } from '../../core/link.ts';
 import { Slab } from '../../core/record.ts';
+import type { RelayLink } from './credit-window.ts';
 import { FramedLink, type FrameCarrier } from './framed-link.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
@@ -49,7 +49,10 @@ export const GRPC_LINK_OPTIONS: Readonly<Record<string, number | string>> = {
 };
 
 /** Every incoming Link is handed to `accept`; the server's credentials decide which processes may open one. */
-export function serveLinks(server: Server, accept: (link: Link, greeting: Metadata) => void): void {
+export function serveLinks(
+  server: Server,
+  accept: (link: RelayLink, greeting: Metadata) => void,
+): void {
   server.addService(PIPE, {
     Pipe: (stream: ServerDuplexStream<Buffer, Buffer>) =>
       accept(
@@ -64,7 +67,7 @@ export function dialLink(
   address: string,
   credentials: ChannelCredentials,
   greeting: Metadata = new Metadata(),
-): Link {
+): RelayLink {
   const client = new PipeClient(address, credentials, GRPC_LINK_OPTIONS);
   const method = client['Pipe'];
   invariant(typeof method === 'function', 'link.pipe-defined');
@@ -75,7 +78,7 @@ export function dialLink(
   });
 }
 
-function linkOver(stream: Stream, end: () => void): Link {
+function linkOver(stream: Stream, end: () => void): RelayLink {
   stream.pause();
   const carrier: FrameCarrier = {
     write: (frame) => void stream.write(frame),

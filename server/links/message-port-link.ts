@@ -5,17 +5,17 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Link, LinkEvents } from '../../core/link.ts';
+import type { LinkEvents } from '../../core/link.ts';
 import { decodeError, encodeError } from '../../core/link-payload.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
-import { CreditWindow } from './credit-window.ts';
+import { CreditWindow, type RelayLink } from './credit-window.ts';
 
 type Carried = ArrayBuffer | ArrayBuffer[] | number | Uint8Array | null;
 
 /** Small messages are gathered: each costs more than what it carries. */
 const GIVEN_BACK_AT_ONCE = 8;
 
-export class MessagePortLink implements Link {
+export class MessagePortLink implements RelayLink {
   readonly #port: MessagePort;
   readonly #window = new CreditWindow();
   #spent: ArrayBuffer[] = [];
@@ -65,6 +65,11 @@ export class MessagePortLink implements Link {
     this.#port.postMessage(spent, spent);
   }
 
+  withholdCredits(isOn: boolean): void {
+    this.#window.isWithholding = isOn;
+    this.#credit(this.#window.consumed(0));
+  }
+
   close(reason?: ParleyError): void {
     if (this.#isClosed) return;
     this.#port.postMessage(reason === undefined ? null : encodeError(reason));
@@ -90,7 +95,11 @@ export class MessagePortLink implements Link {
     const slab = new Slab(carried);
     const credit = this.#window.consumed(slab.used);
     events.slab(slab);
-    if (credit > 0 && !this.#isClosed) this.#port.postMessage(credit);
+    this.#credit(credit);
+  }
+
+  #credit(bytes: number): void {
+    if (bytes > 0 && !this.#isClosed) this.#port.postMessage(bytes);
   }
 
   #ended(reason: ParleyError | undefined): void {

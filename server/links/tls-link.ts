@@ -4,8 +4,8 @@
  */
 import type { TLSSocket } from 'node:tls';
 import { ParleyError } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
 import { SLAB_BYTES, Slab } from '../../core/record.ts';
+import type { RelayLink } from './credit-window.ts';
 import { FramedLink, type FrameCarrier } from './framed-link.ts';
 
 const FRAME_BYTES_MAX = 32 * 1024 * 1024;
@@ -33,7 +33,7 @@ type Arrived = (slab: Slab, bytes: number) => void;
  * `socket` is being connected and offers LINK_PROTOCOL. `isOlder` is called if the other node does not know such
  * Links; this one then ends.
  */
-export function dialTlsLink(socket: TLSSocket, greeting: Greeting, isOlder: () => void): Link {
+export function dialTlsLink(socket: TLSSocket, greeting: Greeting, isOlder: () => void): RelayLink {
   const carrier = new TlsCarrier(socket, (cause) => link.broken(cause));
   carrier.write(Buffer.concat([controlOf(GREETING), Buffer.from(JSON.stringify(greeting))]));
   const link = new FramedLink(carrier);
@@ -48,7 +48,7 @@ export function dialTlsLink(socket: TLSSocket, greeting: Greeting, isOlder: () =
 /** `accept` gets each connection that says what it is for. */
 export function acceptTlsLink(
   socket: TLSSocket,
-  accept: (link: Link, greeting: Greeting) => void,
+  accept: (link: RelayLink, greeting: Greeting) => void,
 ): void {
   let link: FramedLink | undefined;
   const carrier = new TlsCarrier(socket, (cause) => link?.broken(cause));

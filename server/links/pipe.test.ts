@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { setImmediate as turn } from 'node:timers/promises';
+import { MessageChannel } from 'node:worker_threads';
+import { describe, it } from 'mocha';
+import { LINK_WINDOW_BYTES } from '../../core/link.ts';
+import { RECORD, SlabWriter } from '../../core/record.ts';
+import { MessagePortLink } from './message-port-link.ts';
+import { pipe } from './pipe.ts';
+
+const PAYLOAD = new Uint8Array(1 << 20);
+/** Turns of the loop in which a credit that is on its way arrives. */
+const TURNS = 20;
+
+describe('a pipe between two Links', () => {
+  it('makes the sender wait while the far end reads nothing, and go on when it does', async () => {
+    const [near, far] = [new MessageChannel(), new MessageChannel()];
+    const [sender, receiver] = [new MessagePortLink(near.port1), new MessagePortLink(far.port2)];
+    const relay = { isRelay: true };
+    pipe(new MessagePortLink(near.port2, relay), new MessagePortLink(far.port1, relay));
+    const nothing = (): void => undefined;
+    const writable = new Promise<void>((done) =>
+      sender.listen({ slab: nothing, writable: done, closed: nothing }),
+    );
+    const writer = new SlabWriter((slab) => sender.send(slab), nothing);
+    let [sent, received] = [0, 0];
+    try {
+      for (; sender.isWritable; sent++) {
+        assert.ok(sent * PAYLOAD.length < 3 * LINK_WINDOW_BYTES, 'both windows are full by now');
+        writer.write({ kind: RECORD.query }, PAYLOAD);
+        writer.flush();
+        for (let i = 0; i < TURNS; i++) await turn();
+      }
+      receiver.listen({ slab: () => void received++, writable: nothing, closed: nothing });
+      await writable;
+      while (received < sent) await turn();
+      assert.ok(sender.isWritable);
+    } finally {
+      sender.close();
+      receiver.close();
+    }
+  });
+});
