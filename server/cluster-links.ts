@@ -79,6 +79,7 @@ export class ClusterLinks {
     this.#calls = callsTo<NodesCalls>(control.port1);
     this.#recoveries = new RecoveryWatch({
       others: brokerNodes(config).filter((node) => node !== config.nodeId),
+      linked: () => this.#calls.linked(),
       own: () => introductionFrom(config.dataDir),
       introductionOf: (node) => this.#calls.introductionOf(node),
       timers: REAL_TIMERS,
@@ -110,6 +111,7 @@ export class ClusterLinks {
     if (hasRole(config, 'broker'))
       mustFoundAlike(config.dataDir, cluster, !config.logUrl.isEmpty());
     await this.#calls.introduce(introductionFrom(config.dataDir));
+    if (hasRole(config, 'broker')) await this.#recoveries.admit();
     await this.#calls.belong(identityOf(cluster));
   }
 

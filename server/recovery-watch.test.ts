@@ -9,19 +9,22 @@ function nodeOf(clusterId: string, epoch: number): Introduction {
   return { clusterFile: JSON.stringify({ clusterId, epoch }), isFounding: false };
 }
 
-describe('a node that uses a log engine', () => {
+describe('a node that holds conversations', () => {
   let time: VirtualTime;
   let watch: RecoveryWatch;
   /** Of node 3; node 2 is silent. */
   let answer: Introduction | Error | undefined;
   let asked: number;
+  let linked: number[];
   let ends: number;
   let errors: string[];
 
   beforeEach(() => {
     [time, answer, asked, ends, errors] = [new VirtualTime(), undefined, 0, 0, []];
+    linked = [];
     watch = new RecoveryWatch({
       others: [2, 3],
+      linked: () => Promise.resolve(linked),
       own: () => nodeOf('aa', 5),
       introductionOf: async (node) => {
         asked++;
@@ -34,9 +37,9 @@ describe('a node that uses a log engine', () => {
     });
   });
 
-  it('ends with the reason, and opens none, if the cluster was recovered without it', async () => {
+  it('ends with the reason, and opens no log, if the cluster was recovered without it', async () => {
     answer = nodeOf('aa', 6);
-    await assert.rejects(watch.admit(), /opens no log engine/);
+    await assert.rejects(watch.admit(), /opens no log/);
     assert.equal(ends, 1);
     assert.match(errors.join(), /from before the cluster was recovered.*move its data directory/);
   });
@@ -60,7 +63,17 @@ describe('a node that uses a log engine', () => {
     assert.deepEqual([ends, errors, asked], [0, [], 16]);
   });
 
-  it('asks nobody before it opens one, nor after its stop', async () => {
+  it('asks only those that have no Link to it', async () => {
+    linked = [2, 3];
+    await watch.admit();
+    await time.advance(10_000);
+    assert.equal(asked, 0);
+    linked = [2];
+    await time.advance(2000);
+    assert.equal(asked, 1);
+  });
+
+  it('asks nobody before it is admitted, nor after its stop', async () => {
     await time.advance(10_000);
     assert.equal(asked, 0);
     await watch.admit();

@@ -1,7 +1,7 @@
 /**
- * Ends a node whose logs are on an engine once another node shows that the cluster was recovered without it. Refused
- * Links stop only a node that needs votes: this one would claim its shards alone, and acknowledge what the recovered
- * cluster never gets.
+ * Ends a node once another shows that the cluster was recovered without it. Refused Links are not enough: two old nodes
+ * are a majority for each other, and one on a log engine claims its shards alone. They would acknowledge what the
+ * recovered cluster never gets.
  *
  * The node asks those of its own list, and heeds nobody who calls: a restored copy that dials its original has a later
  * epoch too.
@@ -15,6 +15,8 @@ import type { Introduction } from './links/node-links.ts';
 interface RecoveryWatchParts {
   /** The other nodes that hold conversations. */
   readonly others: readonly number[];
+  /** Those that have a Link to this one are of its epoch, and are not asked. */
+  readonly linked: () => Promise<readonly number[]>;
   readonly own: () => Introduction;
   readonly introductionOf: (node: number) => Promise<Introduction | undefined>;
   readonly timers: Timers;
@@ -33,10 +35,10 @@ export class RecoveryWatch {
     this.#parts = parts;
   }
 
-  /** Before each opening of an engine, which a refusal forbids. From the first on the others are asked again and again. */
+  /** Before the store starts, and before each opening of an engine. From the first call on the others are asked again and again. */
   async admit(): Promise<void> {
     await this.#look();
-    if (this.#isOver) throw new ParleyError('DRAINING', 'the node ends, and opens no log engine');
+    if (this.#isOver) throw new ParleyError('DRAINING', 'the node ends, and opens no log');
     if (this.#timer === undefined) this.#askLater();
   }
 
@@ -58,17 +60,18 @@ export class RecoveryWatch {
   }
 
   async #look(): Promise<void> {
-    const { others, own, introductionOf, log, end } = this.#parts;
+    const { others, linked, own, introductionOf, log, end } = this.#parts;
     const ask = async (node: number): Promise<void> => {
       const answer = await introductionOf(node);
       if (this.#isOver || answer === undefined || !isLaterEpoch(answer, own())) return;
       this.stop();
       log.error(
-        'the data of this node are from before the cluster was recovered, and on the log engine it would acknowledge messages that the cluster never gets: move its data directory away, and start it without PARLEY_LOG_URL',
+        'the data of this node are from before the cluster was recovered, and it would acknowledge messages that the cluster never gets: move its data directory away, and start it empty, without PARLEY_LOG_URL if it has one',
         { toldBy: node },
       );
       end();
     };
-    await Promise.all(others.map(ask));
+    const known = await linked();
+    await Promise.all(others.filter((node) => !known.includes(node)).map(ask));
   }
 }

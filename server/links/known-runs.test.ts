@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
 import { REAL_RANDOM } from '../real-time.ts';
-import { KnownRuns, beginRun, runAsText, runIn } from './known-runs.ts';
+import { KnownRuns, beginRun, runAsGreeting, runIn } from './known-runs.ts';
 
 describe('starts of other nodes', () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-runs-'));
@@ -25,6 +25,21 @@ describe('starts of other nodes', () => {
     // After a recovery of the cluster others count anew.
     again.belong('ours.2');
     assert.equal(again.refusal(2, start(backup)), undefined);
+  });
+
+  it('an older backup stays refused when it is started again, and the true directory stays welcome', () => {
+    const [other, backup] = [directory(), directory()];
+    const known = new KnownRuns(directory());
+    known.belong('ours');
+    start(other);
+    cpSync(other, backup, { recursive: true });
+    assert.equal(known.refusal(2, start(other)), undefined);
+    for (let i = 0; i < 5; i++) assert.match(known.refusal(2, start(backup)) ?? '', /older backup/);
+    // Starts that nobody heard of, and then more of them than a directory remembers.
+    for (const unheard of [3, 70]) {
+      for (let i = 0; i < unheard; i++) start(other);
+      assert.equal(known.refusal(2, start(other)), undefined);
+    }
   });
 
   it('an empty disk takes the place of the last one, which may not come back', () => {
@@ -53,9 +68,10 @@ describe('starts of other nodes', () => {
   });
 
   it('a node of an older version says none', () => {
-    const run = { data: 'a', start: 3, name: 'b' };
-    assert.deepEqual(runIn(runAsText(run)), run);
-    assert.equal(runIn(undefined), undefined);
-    assert.equal(runIn('a x b'), undefined);
+    const run = { data: 'a', start: 3, name: 'b', earlier: ['c', 'd'] };
+    assert.deepEqual(runIn(runAsGreeting(run)), run);
+    assert.deepEqual(runIn({ run: 'a 3 b' }), { ...run, earlier: [] });
+    assert.equal(runIn({}), undefined);
+    assert.equal(runIn({ run: 'a x b' }), undefined);
   });
 });

@@ -3,7 +3,7 @@
  * its starts, so that nodes notice one that comes back with an older backup, with a copy of a directory that is in
  * use, or with a disk that was replaced. Its votes and acknowledgements may be forgotten there: it gets no Link.
  *
- *   run.json    {data, start}: this node's own
+ *   run.json    {data, start, names[]}: this node's own
  *   nodes.json  {cluster, nodes: {number: {data, start, name, former[]}}}: what is known of the others
  */
 import { readFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import type { Random } from '../../core/clock.ts';
 import { hex } from '../../core/bytes.ts';
 import { writeWhole } from '../whole-file.ts';
+import type { Greeting } from './tls-link.ts';
 
 /** One start of a data directory. */
 export interface Run {
@@ -18,36 +19,43 @@ export interface Run {
   readonly start: number;
   /** Two copies of a directory count alike, and have different names. */
   readonly name: string;
+  /** Names of the starts before, newest first: a copy may catch up with the count, but has other ones. */
+  readonly earlier: readonly string[];
 }
 
-interface KnownRun extends Run {
+interface KnownRun extends Omit<Run, 'earlier'> {
   /** Data directories that the node had before, newest last. */
   readonly former: readonly string[];
 }
 
 const ID_BYTES = 8;
 const FORMER_MAX = 16;
+const EARLIER_MAX = 64;
 const OWN_FILE = 'run.json';
 const OTHERS_FILE = 'nodes.json';
 
 /** Counts a start of this data directory. Durable when it returns. */
 export function beginRun(dataDir: string, random: Random): Run {
   const file = join(dataDir, OWN_FILE);
-  const last = read(file) as Partial<Run> | undefined;
+  const last = read(file) as (Partial<Run> & { readonly names?: readonly string[] }) | undefined;
   const data = last?.data ?? hex(random.bytes(ID_BYTES));
   const start = (last?.start ?? 0) + 1;
-  writeWhole(file, `${JSON.stringify({ data, start })}\n`);
-  return { data, start, name: hex(random.bytes(ID_BYTES)) };
+  const name = hex(random.bytes(ID_BYTES));
+  const earlier = (last?.names ?? []).slice(0, EARLIER_MAX);
+  writeWhole(file, `${JSON.stringify({ data, start, names: [name, ...earlier] })}\n`);
+  return { data, start, name, earlier };
 }
 
-export function runAsText({ data, start, name }: Run): string {
-  return `${data} ${start} ${name}`;
+/** Its part of a greeting. Older versions read `run` alone. */
+export function runAsGreeting({ data, start, name, earlier }: Run): Greeting {
+  return { run: `${data} ${start} ${name}`, earlier: earlier.join(' ') };
 }
 
 /** Undefined = a node of an older version, which says none. */
-export function runIn(text: string | undefined): Run | undefined {
-  const [, data = '', start = '', name = ''] = /^(\w+) (\d{1,15}) (\w+)$/.exec(text ?? '') ?? [];
-  return data === '' ? undefined : { data, start: Number(start), name };
+export function runIn({ run = '', earlier = '' }: Greeting): Run | undefined {
+  const [, data = '', start = '', name = ''] = /^(\w+) (\d{1,15}) (\w+)$/.exec(run) ?? [];
+  if (data === '') return undefined;
+  return { data, start: Number(start), name, earlier: earlier.match(/\w+/g) ?? [] };
 }
 
 export class KnownRuns {
@@ -82,12 +90,13 @@ export class KnownRuns {
       return 'this node has had another data directory since';
     if (known?.data !== run.data) {
       const former = known === undefined ? [] : [...known.former, known.data].slice(-FORMER_MAX);
-      this.#remember(node, { ...run, former });
+      this.#remember(node, run, former);
       return undefined;
     }
-    if (run.start < known.start || (run.start === known.start && run.name !== known.name))
+    const nameThen = [run.name, ...run.earlier][run.start - known.start] ?? known.name;
+    if (run.start < known.start || nameThen !== known.name)
       return 'its data directory is an older backup, or a copy: it may lack what it has acknowledged';
-    if (run.start > known.start) this.#remember(node, { ...run, former: known.former });
+    if (run.start > known.start) this.#remember(node, run, known.former);
     return undefined;
   }
 
@@ -101,8 +110,13 @@ export class KnownRuns {
     };
   }
 
-  #remember(node: number, run: KnownRun): void {
-    this.#known.set(node, run);
+  /** Nodes with an open Link. */
+  get linked(): readonly number[] {
+    return [...this.#open.keys()];
+  }
+
+  #remember(node: number, { data, start, name }: Run, former: readonly string[]): void {
+    this.#known.set(node, { data, start, name, former });
     const nodes = Object.fromEntries(this.#known);
     writeWhole(this.#file, `${JSON.stringify({ cluster: this.#cluster, nodes })}\n`);
   }

@@ -35,7 +35,7 @@ async function linksOf(
   node: number,
   of: Identity,
   accept: (link: Link, lane: NodeLane, from: number) => void = () => undefined,
-  run: Run = { data: 'a', start: 1, name: 'a' },
+  run: Run = { data: 'a', start: 1, name: 'a', earlier: [] },
 ): Promise<NodeLinks> {
   const links = new NodeLinks({
     node,
@@ -112,14 +112,14 @@ describe('links between nodes', () => {
   it('a node with an older backup, or with a copy of what another process uses, is refused', async () => {
     const from = async (run: Run): Promise<Link> =>
       (await linksOf(2, { secret: 1, clusterId: 'ours' }, undefined, run)).dial(1, 'state');
-    const first = await from({ data: 'a', start: 7, name: 'first' });
+    const first = await from({ data: 'a', start: 7, name: 'first', earlier: [] });
     const ended = closed(first);
-    const copy = await closed(await from({ data: 'a', start: 7, name: 'copy' }));
+    const copy = await closed(await from({ data: 'a', start: 7, name: 'copy', earlier: [] }));
     assert.match(copy?.message ?? '', /another process is connected as this node/);
     assert.match(server.refusals.get(2) ?? '', /another process/);
     first.close();
     await ended;
-    const older = { data: 'a', start: 6, name: 'older' };
+    const older = { data: 'a', start: 6, name: 'older', earlier: [] };
     let why = '';
     while (!/older backup/.test(why)) why = (await closed(await from(older)))?.message ?? '';
   });

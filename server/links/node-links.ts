@@ -18,14 +18,14 @@ import {
 } from '@grpc/grpc-js';
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError } from '../../core/errors.ts';
-import type { Link } from '../../core/link.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { Pems } from '../../gateways/http/tls-certificate.ts';
 import { addMethods, callMethod, isUnknownMethod, type AnswerCall } from '../admin/admin-wire.ts';
 import { NODE_METHODS } from '../admin/node-methods.ts';
 import { JOIN_PROTOCOL, answerJoin } from '../join/join-call.ts';
+import type { RelayLink } from './credit-window.ts';
 import { GRPC_LINK_OPTIONS, dialLink, serveLinks } from './grpc-link.ts';
-import { KnownRuns, runAsText, runIn, type Run } from './known-runs.ts';
+import { KnownRuns, runAsGreeting, runIn, type Run } from './known-runs.ts';
 import { hostIn, portIn } from './node-address.ts';
 import { authorityOf, distrustIn, namelessness } from './node-trust.ts';
 import {
@@ -58,7 +58,7 @@ interface NodeLinksOptions {
   /** This start of it. */
   readonly run: Run;
   readonly log: Logger;
-  readonly accept: (link: Link, lane: NodeLane, from: number) => void;
+  readonly accept: (link: RelayLink, lane: NodeLane, from: number) => void;
 }
 
 /** JSON on the wire. */
@@ -109,7 +109,7 @@ export class NodeLinks {
   readonly #sockets = new Set<TLSSocket>();
   /** Open Links over TLS connections of their own, whoever opened them. */
   readonly #newcomers = new Set<TLSSocket>();
-  readonly #open = new Set<Link>();
+  readonly #open = new Set<RelayLink>();
   readonly #strangers = new Set<string>();
   #strangersSinceMs = 0;
   readonly #runs: KnownRuns;
@@ -256,6 +256,11 @@ export class NodeLinks {
     this.#runs.belong(clusterId);
   }
 
+  /** Nodes that have a Link to this one, and so are of its cluster and epoch. */
+  get linked(): readonly number[] {
+    return this.#runs.linked;
+  }
+
   /** Undefined = no node answers there. */
   introductionOf(node: number): Promise<Introduction | undefined> {
     const { addresses } = this.#options;
@@ -285,12 +290,12 @@ export class NodeLinks {
     }
   }
 
-  dial(to: number, lane: NodeLane): Link {
+  dial(to: number, lane: NodeLane): RelayLink {
     const { addresses, node, run } = this.#options;
     const address = addresses.get(to);
     if (address === undefined)
       throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES names no node ${to}`);
-    const greeting = { cluster: this.#clusterId, node: String(node), lane, run: runAsText(run) };
+    const greeting = { cluster: this.#clusterId, node: String(node), lane, ...runAsGreeting(run) };
     // Asked anew after each break: the other node may have been upgraded.
     if (this.#older.delete(to)) return dialLink(address, this.#credentials, metadataOf(greeting));
     const socket = connect({
@@ -309,13 +314,13 @@ export class NodeLinks {
     return link;
   }
 
-  #keep(link: Link, socket: TLSSocket): void {
+  #keep(link: RelayLink, socket: TLSSocket): void {
     this.#open.add(link);
     socket.once('close', () => this.#open.delete(link));
   }
 
   /** `socket`: the connection that carries nothing but this Link. */
-  #accept(link: Link, greeting: Greeting, socket?: TLSSocket): void {
+  #accept(link: RelayLink, greeting: Greeting, socket?: TLSSocket): void {
     const { node = '', lane = '' } = greeting;
     const from = Number(node);
     const isKnown = isLane(lane) && Number.isInteger(from);
@@ -323,7 +328,7 @@ export class NodeLinks {
     if (refusal === undefined && isLane(lane)) {
       this.refusals.delete(from);
       if (socket !== undefined) this.#keep(link, socket);
-      const run = runIn(greeting['run']);
+      const run = runIn(greeting);
       if (run !== undefined && socket?.closed === false)
         socket.once('close', this.#runs.opened(from, run));
       this.#options.accept(link, lane, from);
@@ -334,7 +339,8 @@ export class NodeLinks {
     link.close(refusalOf(refusal ?? ''));
   }
 
-  #refusal(from: number, { cluster = '', run }: Greeting): string | undefined {
+  #refusal(from: number, greeting: Greeting): string | undefined {
+    const { cluster = '' } = greeting;
     if (this.#clusterId === '') return 'it is still starting';
     if (cluster !== this.#clusterId) {
       const [id] = this.#clusterId.split('.');
@@ -342,7 +348,7 @@ export class NodeLinks {
         ? 'its data are from before the cluster was recovered'
         : 'its data belong to another cluster';
     }
-    const said = runIn(run);
+    const said = runIn(greeting);
     return said === undefined ? undefined : this.#runs.refusal(from, said);
   }
 

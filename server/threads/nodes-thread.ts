@@ -42,6 +42,8 @@ export interface NodesCalls {
   start(introduction: Introduction): Promise<void>;
   introduce(introduction: Introduction): Promise<void>;
   introductionOf(node: number): Promise<Introduction | undefined>;
+  /** Nodes that have a Link to this one. */
+  linked(): Promise<readonly number[]>;
   /** From now on Links between nodes of this cluster are made. */
   belong(clusterId: string): Promise<void>;
   /** Joins the port to a new Link to that node. */
@@ -117,6 +119,10 @@ class NodesThread implements NodesCalls {
 
   introductionOf(node: number): Promise<Introduction | undefined> {
     return this.#links?.introductionOf(node) ?? Promise.resolve(undefined);
+  }
+
+  linked(): Promise<readonly number[]> {
+    return Promise.resolve(this.#links?.linked ?? []);
   }
 
   belong(clusterId: string): Promise<void> {
