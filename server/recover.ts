@@ -25,6 +25,9 @@ import { REAL_CLOCK, REAL_RANDOM } from './real-time.ts';
 import { storeFiles } from './store-storage.ts';
 import { checkUsedParts } from './used-parts.ts';
 
+/** How far a given epoch may be from the clock: one that was mistyped, or is of an earlier recovery, is further. */
+const EPOCH_GOOD_S = 24 * 3600;
+
 export interface Recovered {
   readonly epoch: number;
   /** Nodes that had a vote and have none any more. */
@@ -36,6 +39,8 @@ interface RecoverOptions {
   readonly isForced: boolean;
   /** Nodes that are recovered together, since none holds everything; empty = this one alone. */
   readonly survivors: readonly number[];
+  /** The new epoch, which survivors have to be told alike. */
+  readonly epoch?: number | undefined;
   readonly log: Logger;
 }
 
@@ -54,7 +59,7 @@ export function mustNameNoEngine({ logUrl }: Config): void {
 /** Refused while a server runs on the data. */
 export async function recoverNode(
   config: Config,
-  { isForced, survivors, log }: RecoverOptions,
+  { isForced, survivors, epoch: given, log }: RecoverOptions,
 ): Promise<Recovered> {
   const { dataDir } = config;
   if (!existsSync(join(dataDir, CLUSTER_FILE)))
@@ -75,11 +80,7 @@ export async function recoverNode(
     checkUsedParts(dataDir);
     const old = readCluster(dataDir, wrap);
     const beginners = beginnersOf(config, old.shards, survivors);
-    // Nodes that are recovered together have to come to the same one.
-    const epoch =
-      survivors.length > 0
-        ? old.epoch + 1
-        : Math.max(Math.floor(REAL_CLOCK.nowMs() / 1000), old.epoch + 1);
+    const epoch = newEpoch({ old: old.epoch, given, isShared: survivors.length > 0 });
     const directory = join(dataDir, 'store-0');
     const files = storeFiles({ ...config, directory, keyFile, log });
     const { left } = await renewCluster({ dataDir, cluster: { ...old, epoch }, wrap }, (begins) =>
@@ -111,6 +112,29 @@ export async function recoverNode(
   } finally {
     data.release();
   }
+}
+
+interface EpochWanted {
+  readonly old: number;
+  readonly given: number | undefined;
+  /** Several nodes have to come to the same one. */
+  readonly isShared: boolean;
+}
+
+/** Epochs follow the clock: the same backup may be restored twice, and devices must not know the epoch already. */
+function newEpoch({ old, given, isShared }: EpochWanted): number {
+  const fresh = Math.max(Math.floor(REAL_CLOCK.nowMs() / 1000), old + 1);
+  if (given === undefined && !isShared) return fresh;
+  if (given === old)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `this node has begun epoch ${old} already: nothing is to do`,
+    );
+  if (given !== undefined && given > old && Math.abs(given - fresh) <= EPOCH_GOOD_S) return given;
+  throw new ParleyError(
+    'BAD_FIELD',
+    `all survivors have to name the same new epoch, for this recovery alone: add --epoch ${fresh} here and on the others. Each shard goes on from one of them, so they should have run together last`,
+  );
 }
 
 /** By shard, which node goes on with it. Every survivor computes the same out of the same list of nodes. */

@@ -7,6 +7,7 @@ import { say } from './output.ts';
 interface RecoverOptions extends JsonOption {
   readonly force?: boolean;
   readonly survivors?: readonly number[];
+  readonly epoch?: number;
 }
 
 export function recoverCommand(): Command {
@@ -22,6 +23,11 @@ export function recoverCommand(): Command {
       '--survivors <numbers>',
       'with --force, on each node that is left, where none holds everything: all their numbers, as 3,4,5',
       numbersOf,
+    )
+    .option(
+      '--epoch <number>',
+      'with --survivors: the same on all of them; without it the command proposes one',
+      epochOf,
     );
   return withJson(command).action(async (options: RecoverOptions) => {
     const config = settingsOf(command);
@@ -30,12 +36,13 @@ export function recoverCommand(): Command {
     const answer = await recoverNode(config, {
       isForced: options.force === true,
       survivors: options.survivors ?? [],
+      epoch: options.epoch,
       log: createLogger(config.logLevel, 'recover'),
     });
     tell(options, answer, () => {
       if (options.survivors !== undefined)
         return say(
-          'A new epoch has begun for what this node goes on with. Do the same on the other survivors, then start them all with a list of nodes that names them.',
+          'A new epoch has begun for what this node goes on with. Do the same, with the same --epoch, on the other survivors, then start them all with a list of nodes that names them.',
         );
       say(
         answer.left.length === 0
@@ -49,4 +56,10 @@ export function recoverCommand(): Command {
 function numbersOf(given: string): readonly number[] {
   if (!/^\d+(,\d+)*$/.test(given)) throw new InvalidArgumentError('It must be numbers, as 3,4,5.');
   return given.split(',').map(Number);
+}
+
+function epochOf(given: string): number {
+  if (!/^\d{1,10}$/.test(given))
+    throw new InvalidArgumentError('It must be the number that the command proposed.');
+  return Number(given);
 }
