@@ -56,6 +56,11 @@ export class ShardLeaders {
     return (this.#looks[shard] ?? 0) >= LOOKS_MAX;
   }
 
+  /** No shard has had a leader for longer than elections take, and not because of a log engine. */
+  get isCutOff(): boolean {
+    return !this.isEngineAway && this.#stores.every((_, shard) => this.isUnavailable(shard));
+  }
+
   /** Below 0 = no store is known to lead it. */
   of(shard: number): number {
     return this.#stores[shard] ?? NO_STORE;

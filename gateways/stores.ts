@@ -182,6 +182,10 @@ export class Stores implements Metered {
     return this.#leaders.isEngineAway;
   }
 
+  get isCutOff(): boolean {
+    return this.#leaders.isCutOff;
+  }
+
   get count(): number {
     return this.#links.length;
   }

@@ -4,6 +4,7 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import { connect, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, it } from 'mocha';
+import { CUT_OFF } from '../../gateways/cut-off.ts';
 import { FrontDoor } from './front-door.ts';
 
 describe('the front door of a cluster on one machine', () => {
@@ -45,6 +46,17 @@ describe('the front door of a cluster on one machine', () => {
   it('hands a connection to a node that serves, not to one that starts or drains', async () => {
     const port = await open(await node('draining', 503), await node('serving'));
     for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');
+  });
+
+  it('hands one to a node that is cut off only while none serves', async () => {
+    const serving = await node('serving');
+    const port = await open(await node('draining', 503), await node(CUT_OFF, 503), serving);
+    // Both have answered by then.
+    await ask(port);
+    await once(serving, 'request');
+    for (let i = 0; i < 4; i++) assert.equal(await ask(port), 'serving');
+    serving.close();
+    assert.equal(await ask(port), CUT_OFF);
   });
 
   it('ends a connection with its node, and hands the next one to another node', async () => {

@@ -4,7 +4,9 @@
  */
 import { get } from 'node:http';
 import { createServer, Socket, type Server } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CUT_OFF } from '../../gateways/cut-off.ts';
 import { listenOn } from '../../gateways/listening.ts';
 
 export interface FrontDoorOptions {
@@ -18,7 +20,8 @@ export interface FrontDoorOptions {
 interface Target {
   readonly port: number;
   readonly connections: Set<Socket>;
-  isServing: boolean;
+  /** A node that is cut off gets people only while none serves: it can tell them why they wait. */
+  state: 'serves' | 'cut-off' | 'away';
   answeredMs: number;
 }
 
@@ -50,7 +53,7 @@ export class FrontDoor {
     this.#targets = options.nodePorts.map((port) => ({
       port,
       connections: new Set(),
-      isServing: false,
+      state: 'away',
       answeredMs: 0,
     }));
     // A half-closed connection still brings its answer.
@@ -83,13 +86,17 @@ export class FrontDoor {
   #look(target: Target): void {
     const url = `http://${LOOPBACK}:${target.port}/readyz`;
     const asked = get(url, { agent: false, timeout: ANSWER_MS_MAX }, (answer) => {
-      answer.resume();
-      target.isServing = answer.statusCode === 200;
       target.answeredMs = performance.now();
+      void text(answer)
+        .catch(() => '')
+        .then((said) => {
+          const notServing = said.includes(CUT_OFF) ? 'cut-off' : 'away';
+          target.state = answer.statusCode === 200 ? 'serves' : notServing;
+        });
     });
     asked.on('timeout', () => asked.destroy(new Error('no answer in time')));
     asked.on('error', () => {
-      target.isServing = false;
+      target.state = 'away';
       if (performance.now() - target.answeredMs < SILENCE_MS_MAX) return;
       for (const connection of target.connections) connection.destroy();
     });
@@ -101,18 +108,18 @@ export class FrontDoor {
     client.once('close', () => this.#clients.delete(client));
     const deadline = performance.now() + WAIT_MS_MAX;
     while (!client.destroyed && !this.#isStopping && performance.now() < deadline) {
-      const target = this.#leastBusy();
+      const target = this.#leastBusy('serves') ?? this.#leastBusy('cut-off');
       const node = target === undefined ? undefined : await connect(target.port);
       if (target !== undefined && node !== undefined) return join(client, node, target);
-      if (target !== undefined) target.isServing = false;
+      if (target !== undefined) target.state = 'away';
       await sleep(WAIT_STEP_MS);
     }
     client.destroy();
   }
 
-  #leastBusy(): Target | undefined {
+  #leastBusy(wanted: Target['state']): Target | undefined {
     return this.#targets
-      .filter(({ isServing }) => isServing)
+      .filter(({ state }) => state === wanted)
       .reduce<Target | undefined>(
         (best, one) =>
           best === undefined || one.connections.size < best.connections.size ? one : best,

@@ -3,9 +3,11 @@
  * web client. It knows the store by its Link and the accounts by calls to the main thread.
  */
 import { workerData, type MessagePort } from 'node:worker_threads';
+import type { Timer } from '../../core/clock.ts';
 import { parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import type { SlowMoment } from '../../core/slow-moments.ts';
+import { CUT_OFF, watchCutOff } from '../../gateways/cut-off.ts';
 import { Gateway } from '../../gateways/gateway.ts';
 import type { GatewayPlace } from '../../gateways/gateway-place.ts';
 import type { MessageJudge, OperatorPort, SearchPort } from '../../gateways/ports.ts';
@@ -157,6 +159,7 @@ class GatewayThread implements GatewayCalls {
   readonly #features: string[];
   readonly #startTimeMs = REAL_CLOCK.nowMs();
   #sendSpans: (() => Promise<void>) | undefined;
+  #cutOffWatch: Timer | undefined;
   #isDraining = false;
   #others: readonly GatewayAddress[] = [];
 
@@ -233,6 +236,7 @@ class GatewayThread implements GatewayCalls {
     await this.#counts?.start();
     this.#sendSpans = await startTelemetry('gateway', this.#log);
     this.#gateway.start();
+    if (this.#options.nodes.length > 1) this.#cutOffWatch = this.#watchCutOff();
     return this.#edge.start();
   }
 
@@ -322,6 +326,7 @@ class GatewayThread implements GatewayCalls {
   }
 
   async stop(): Promise<void> {
+    this.#cutOffWatch?.cancel();
     this.#elsewhere.stop();
     this.#counts?.stop();
     const told = this.#gateway.stop();
@@ -341,7 +346,21 @@ class GatewayThread implements GatewayCalls {
 
   #notReady(): readonly string[] {
     if (this.#isDraining) return ['draining'];
-    return this.#gateway.isReady ? [] : ['the store cannot be reached'];
+    if (!this.#gateway.isReady) return ['the store cannot be reached'];
+    return this.#gateway.stores.isCutOff ? [CUT_OFF] : [];
+  }
+
+  #watchCutOff(): Timer {
+    return watchCutOff({
+      timers: REAL_TIMERS,
+      isCutOff: () => this.#gateway.stores.isCutOff,
+      sendAway: () => {
+        if (!this.#isDraining) this.#gateway.sendAway();
+      },
+      back: () => {
+        if (!this.#isDraining) this.#gateway.undrain();
+      },
+    });
   }
 
   #redisCounts(): RedisCounts | undefined {

@@ -10,7 +10,10 @@ import { after, before, describe, it } from 'mocha';
 import { type Client, createClient, memoryStore } from '@parley/sdk';
 import { createAuth } from '@parley/sdk/auth';
 import { nodeWebSocket } from '@parley/sdk/node';
+import WebSocket from 'ws';
+import { makeUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
+import { CUT_OFF } from '../../gateways/cut-off.ts';
 import { until } from '../system/life-kit.ts';
 import { isWell } from './well.ts';
 
@@ -155,6 +158,32 @@ describe('the operator’s commands in a cluster', () => {
     assert.match((await parley('shard', 'transfer', '99', '1')).said, /there is no shard 99/);
     assert.match((await parley('node', 'drain', '7')).said, /PARLEY_CLUSTER_NODES names 1, 2, 3/);
     assert.equal((await parley('node', 'drain', 'x')).status, 2);
+  });
+
+  it('a node that reaches no leader is not ready and sends people away, until the others are back', async () => {
+    const [own, ...others] = cluster.nodes;
+    assert.ok(own !== undefined);
+    const [cyd] = await makeUsers(own.url, 'cyd', 1);
+    const socket = new WebSocket(own.webSocketUrl, 'parley.v1.json');
+    let heard = '';
+    socket.on('message', (frame: Buffer) => (heard += frame.toString()));
+    await once(socket, 'open');
+    socket.send(JSON.stringify({ id: 1, hello: { token: cyd?.accessToken } }));
+    await until(() => heard.includes('"ready"'), 'a live connection', LEVEL_MS);
+    for (const { pid } of others) process.kill(pid, 'SIGSTOP');
+    try {
+      await until(() => heard.includes('"drain"'), 'the word to move', LEVEL_MS);
+      // The door has no better node, and so leads to this one.
+      for (const url of [own.url, cluster.url]) {
+        const answer = await fetch(`${url}/readyz`, { headers: { connection: 'close' } });
+        assert.deepEqual([answer.status, await answer.text()], [503, `${CUT_OFF}\n`]);
+      }
+    } finally {
+      for (const { pid } of others) process.kill(pid, 'SIGCONT');
+      socket.terminate();
+    }
+    await until(async () => (await ready(own.id)) === 200, 'it to be ready', LEVEL_MS);
+    await until(() => isWell(parley, 3), 'all to be well', LEVEL_MS);
   });
 
   it('a node that went is named with what to do', async () => {
