@@ -6,6 +6,7 @@ import { metricOf } from '../../bench/fleet.ts';
 const FAULTS = ['killed', 'stopped', 'wiped'] as const;
 const STOPPED_MS_MAX = 6_000;
 const LEVEL_DEADLINE_MS = 300_000;
+const TAKE_OVER_DEADLINE_MS = 60_000;
 const LOOK_MS = 500;
 /** Of a new cluster. */
 const SHARDS = 16;
@@ -43,12 +44,30 @@ export async function level({
   // Twice in a row: a leader learns of a lost disk with the next answer of that node.
   for (let calm = 0; calm < 2; ) {
     await sleep(LOOK_MS);
-    const [led, lacking, lag] = await Promise.all(
-      ['shards_led', 'shards_lacking', 'follower_lag_entries'].map(overAll),
+    const [led, lacking, lag, differences] = await Promise.all(
+      ['shards_led', 'shards_lacking', 'follower_lag_entries', 'state_differences_total'].map(
+        overAll,
+      ),
     );
+    // All reads go to leaders, and a follower that differs mends itself: nothing else would show it.
+    if (differences !== 0) throw new TypeError('replicas did different things with one entry');
     const isLevel = led === SHARDS && lacking === 0 && (lag ?? 0) <= ENTRIES_UNDER_WAY;
     calm = isLevel ? calm + 1 : 0;
     if (performance.now() > deadline)
       throw new TypeError(`not level in time: ${led} shards led, ${lacking} lacking, lag ${lag}`);
+  }
+}
+
+/** Waits until these nodes lead all shards. */
+export async function leadAll(nodes: readonly { readonly url: string }[]): Promise<void> {
+  const deadline = performance.now() + TAKE_OVER_DEADLINE_MS;
+  for (;;) {
+    const each = await Promise.all(
+      nodes.map(({ url }) => metricOf(url, 'parley_store_shards_led')),
+    );
+    if (each.reduce((sum, led) => sum + led, 0) === SHARDS) return;
+    if (performance.now() > deadline)
+      throw new TypeError(`the others did not take over: they lead ${each.join(' and ')} shards`);
+    await sleep(LOOK_MS);
   }
 }

@@ -1,7 +1,7 @@
 /** What may happen to three machines, without anybody losing a message. */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { level } from './cluster-faults.ts';
+import { leadAll, level } from './cluster-faults.ts';
 import type { Way } from './machine-network.ts';
 import type { Machine, Machines } from './machines.ts';
 
@@ -16,19 +16,23 @@ interface Struck {
   readonly a: Machine;
   readonly b: Machine;
   readonly c: Machine;
+  /** Resolves when `b` and `c` lead everything and a send is committed. */
+  readonly goOn: () => Promise<void>;
 }
 
 type Fault = (struck: Struck) => Promise<string>;
 
 const FAULTS: readonly Fault[] = [
-  async ({ a }) => {
+  async ({ a, goOn }) => {
     await a.server.kill();
+    await goOn();
     await a.start();
     return `node ${a.id} was killed`;
   },
-  async ({ a, random }) => {
+  async (struck) => {
+    const { a } = struck;
     process.kill(a.server.pid, 'SIGSTOP');
-    await away(random);
+    await awayAlone(struck);
     process.kill(a.server.pid, 'SIGCONT');
     return `node ${a.id} was stopped`;
   },
@@ -43,9 +47,10 @@ const FAULTS: readonly Fault[] = [
   ({ a, random }) => losePower([a], random),
   ({ a, b, random }) => losePower([a, b], random),
   ({ a, b, c, random }) => losePower([a, b, c], random),
-  (struck) => part(struck, [...between(struck.a, struck.b), ...between(struck.a, struck.c)]),
-  (struck) => part(struck, between(struck.a, struck.b)),
-  (struck) => part(struck, [way(struck.a, struck.b), way(struck.a, struck.c)]),
+  (struck) =>
+    part(struck, [...between(struck.a, struck.b), ...between(struck.a, struck.c)], awayAlone),
+  (struck) => part(struck, between(struck.a, struck.b), away),
+  (struck) => part(struck, [way(struck.a, struck.b), way(struck.a, struck.c)], awayAlone),
 ];
 
 export const FAULT_KINDS: number = FAULTS.length;
@@ -62,12 +67,13 @@ export class MachineFaults {
   }
 
   /** Returns when all are level again: two lost disks at once would be two of three. */
-  async strike(): Promise<string> {
+  async strike(served: () => Promise<void>): Promise<string> {
     const machines = this.#machines;
     const random = this.#random;
     if (this.#next.length === 0) this.#next = shuffled(FAULTS, random);
     const [a, b, c] = shuffled(machines.nodes, random) as [Machine, Machine, Machine];
-    const what = await (this.#next.pop() as Fault)({ machines, random, a, b, c });
+    const goOn = (): Promise<void> => leadAll([b, c]).then(served);
+    const what = await (this.#next.pop() as Fault)({ machines, random, a, b, c, goOn });
     await level(machines);
     return what;
   }
@@ -83,9 +89,10 @@ async function losePower(nodes: readonly Machine[], random: () => number): Promi
   return `the power of ${nodes.map(({ id }) => id).join(', ')} was cut, ${lost} writes were lost`;
 }
 
-async function part({ machines, random }: Struck, ways: readonly Way[]): Promise<string> {
+async function part(struck: Struck, ways: readonly Way[], lasts: typeof away): Promise<string> {
+  const { machines } = struck;
   for (const one of ways) machines.network.cut(one);
-  await away(random);
+  await lasts(struck);
   for (const one of ways) machines.network.mend(one);
   return `nothing went from ${ways.map(({ from, to }) => `${from} to ${to}`).join(', ')}`;
 }
@@ -98,7 +105,13 @@ function between(one: Machine, other: Machine): Way[] {
   return [way(one, other), way(other, one)];
 }
 
-function away(random: () => number): Promise<void> {
+/** Half of these end whenever they do; the others last until the cluster serves without `a`. */
+async function awayAlone(struck: Struck): Promise<void> {
+  const isWaitedFor = struck.random() < 0.5;
+  await Promise.all([away(struck), isWaitedFor ? struck.goOn() : undefined]);
+}
+
+function away({ random }: Struck): Promise<void> {
   return sleep(AWAY_MS_MIN + random() * (AWAY_MS_MAX - AWAY_MS_MIN));
 }
 

@@ -9,6 +9,7 @@ import { check, type Verdict } from '../checker/chat-checker.ts';
 import type { FinalLog, FinalRow, HistoryEvent } from '../checker/history.ts';
 import { Chance } from '../sim/chance.ts';
 import { conversationOf } from '../sim/device-world.ts';
+import type { ScriptedDevice } from '../sim/scripted-device.ts';
 import { seenOf, text } from '../sim/wire.ts';
 import type { CutReport, Interposer } from './power-cut.ts';
 import { realDevice } from './real-device.ts';
@@ -18,8 +19,8 @@ export interface NemesisOptions {
   /** A server that starts again may have another URL. */
   readonly server: { readonly url: string };
   readonly faults: number;
-  /** Brings the fault about and leaves the server running again. */
-  readonly fault: () => Promise<void>;
+  /** Brings the fault about and leaves the server running again. `served` waits until a send is committed. */
+  readonly fault: (served: () => Promise<void>) => Promise<void>;
   readonly random: () => number;
   readonly users?: number;
   /** Between two sends of a device. */
@@ -40,6 +41,8 @@ export interface NemesisReport extends Verdict {
 const EVERY_MS = 3;
 const IN_FLIGHT = 4;
 const SETTLE_MS = 20_000;
+/** While a node is away: all devices may have been at that one, and have to notice first. */
+const SERVED_MS = 90_000;
 /** Short, so that faults also hit flushes. */
 export const NEMESIS_ENV: Readonly<Record<string, string>> = { PARLEY_FLUSH_INTERVAL_MS: '300' };
 const PAGE = 200;
@@ -48,8 +51,8 @@ const PAGE = 200;
 export interface Load {
   readonly events: readonly HistoryEvent[];
   readonly broken: readonly string[];
-  /** Ends it once all sends are answered. Resolves to how many are not. */
-  stop(): Promise<number>;
+  /** Ends it once all sends are answered. Resolves to how many are not. `mustCatchUp`: a device that lacks one is `broken`. */
+  stop(how?: { readonly mustCatchUp?: boolean }): Promise<number>;
   reconnects(): number;
   /** Each conversation, read whole by everybody who is in it. */
   readAll(): Promise<FinalLog[]>;
@@ -75,6 +78,10 @@ export async function beginLoad(
       broken: (what) => broken.push(what),
     }),
   );
+  const conversations = users.map(({ userId }) => [
+    group,
+    ...users.map((other) => conversationOf(userId, `direct:${other.userId}`)),
+  ]);
   for (const device of devices) device.start();
   const load = setInterval(() => {
     for (const [i, device] of devices.entries()) {
@@ -87,13 +94,14 @@ export async function beginLoad(
   return {
     events,
     broken,
-    stop: async () => {
+    stop: async ({ mustCatchUp = false } = {}) => {
       clearInterval(load);
       const deadline = Date.now() + SETTLE_MS;
       while (Date.now() < deadline && devices.some((device) => device.unanswered > 0))
         await sleep(50);
       const unanswered = devices.reduce((sum, device) => sum + device.unanswered, 0);
       await sleep(300);
+      if (mustCatchUp) broken.push(...(await lackingInTheEnd(devices, conversations, events)));
       for (const device of devices) device.leave();
       return unanswered;
     },
@@ -105,26 +113,71 @@ export async function beginLoad(
 export async function runNemesis(options: NemesisOptions): Promise<NemesisReport> {
   const { random } = options;
   const load = await beginLoad(options);
-  const { events, broken } = load;
+  const { events } = load;
   for (let fault = 1; fault <= options.faults; fault++) {
     await answered(events);
     await sleep(150 + random() * 700);
-    await options.fault();
+    await options.fault(() => answered(events, SERVED_MS));
     options.say?.(`fault ${fault} of ${options.faults}: ${events.length} events so far`);
   }
   await sleep(500);
-  const unanswered = await load.stop();
+  const unanswered = await load.stop({ mustCatchUp: true });
   const finals = await load.readAll();
   const verdict = check({ events, finals, mayLosePushes: options.mayLosePushes ?? false });
+  const broken = [...load.broken, ...emptied(finals)];
   return { ...verdict, faults: options.faults, reconnects: load.reconnects(), unanswered, broken };
 }
 
-/** Waits until a send is answered: a fault while nothing is under way proves nothing. */
-export async function answered(events: readonly HistoryEvent[]): Promise<void> {
-  const seen = events.length;
+/** By conversation, the last sequence that was acknowledged. */
+function committedHeads(events: readonly HistoryEvent[]): ReadonlyMap<string, number> {
+  const sentTo = new Map<string, string>();
+  const heads = new Map<string, number>();
+  for (const event of events) {
+    if (event.is === 'invoked') sentTo.set(event.op, event.conversation);
+    if (event.is !== 'committed') continue;
+    const conversation = sentTo.get(event.op) ?? '';
+    heads.set(conversation, Math.max(heads.get(conversation) ?? 0, event.sequence));
+  }
+  return heads;
+}
+
+/** The checker notices a missing row only when a later one comes: a device that hears nothing more would pass. */
+async function lackingInTheEnd(
+  devices: readonly ScriptedDevice[],
+  conversations: readonly (readonly string[])[],
+  events: readonly HistoryEvent[],
+): Promise<string[]> {
+  const heads = committedHeads(events);
+  const lacking = (): string[] =>
+    devices.flatMap((device, i) =>
+      (conversations[i] ?? []).flatMap((id) => {
+        const [cursor, head] = [device.conversations.get(id)?.cursor ?? 0, heads.get(id) ?? 0];
+        return cursor < head ? [`${device.name} has ${id} through ${cursor} of ${head}`] : [];
+      }),
+    );
   const deadline = Date.now() + SETTLE_MS;
+  while (Date.now() < deadline && lacking().length > 0) await sleep(50);
+  return lacking();
+}
+
+/** The checker takes a row without content for a deleted one. Here nobody deletes. */
+function emptied(finals: readonly FinalLog[]): string[] {
+  return finals.flatMap(({ conversation, rows }) =>
+    rows
+      .filter(({ server, content }) => !server && content === '')
+      .map(({ sequence }) => `${conversation}/${sequence} has lost its text`),
+  );
+}
+
+/** Waits until a send is answered: a fault while nothing is under way proves nothing. */
+export async function answered(
+  events: readonly HistoryEvent[],
+  withinMs: number = SETTLE_MS,
+): Promise<void> {
+  const seen = events.length;
+  const deadline = Date.now() + withinMs;
   while (!events.slice(seen).some((event) => event.is === 'committed')) {
-    if (Date.now() > deadline) throw new TypeError(`no send was answered within ${SETTLE_MS} ms`);
+    if (Date.now() > deadline) throw new TypeError(`no send was answered within ${withinMs} ms`);
     await sleep(10);
   }
 }

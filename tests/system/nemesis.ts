@@ -83,7 +83,8 @@ async function machineFaults(count: number, seed: number): Promise<NemesisReport
   const machines = new Machines();
   const random = seeded(seed);
   const faults = new MachineFaults(machines, random);
-  const fault = async (): Promise<void> => say(await faults.strike());
+  const fault = async (served: () => Promise<void>): Promise<void> =>
+    say(await faults.strike(served));
   try {
     await machines.start(NEMESIS_ENV);
     const options = { server: machines, faults: count, random, fault, say };
