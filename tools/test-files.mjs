@@ -70,6 +70,7 @@ export const CLUSTER_LONG = [
   'tests/cluster/presence.sys.test.ts',
   'tests/cluster/projections.sys.test.ts',
   'tests/cluster/push.sys.test.ts',
+  'tests/cluster/recovery.sys.test.ts',
   'tests/cluster/roles.sys.test.ts',
 ];
 
@@ -79,6 +80,7 @@ export const PROOFS = [
   'broker/consensus/proof/mutants.test.ts',
   'broker/runtime/catching-up.test.ts',
   'broker/runtime/cluster-comparison.test.ts',
+  'tests/sim/lives.test.ts',
 ];
 
 export const MACHINES = 'tests/cluster/machines.sys.test.ts';
