@@ -1,6 +1,7 @@
 /**
  * The way to admin.v1 for the operator's commands: through the socket of the server that runs on the data
- * directory; without one, this process opens the accounts itself and answers with the same code.
+ * directory, or of a node inside it; without one, this process opens the accounts itself and answers with the
+ * same code.
  */
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -19,6 +20,7 @@ import { adminSocketOf } from './admin-server.ts';
 import { adminHandlers } from './admin-service.ts';
 import { noCluster } from './cluster-service.ts';
 import { callMethod, isUnknownMethod } from './admin-wire.ts';
+import { clusterHint, nodeDirectoriesIn } from './local-nodes.ts';
 import { operatorName, systemUser } from './operator-name.ts';
 import { OwnAudit } from './own-audit.ts';
 import { stoppedStatus } from './server-status.ts';
@@ -30,9 +32,13 @@ export async function withAdmin<T>(
   config: Config,
   work: (calls: AdminCalls) => Promise<T>,
 ): Promise<T> {
-  return withSocketPath(adminSocketOf(config.dataDir), async (path) =>
-    (await isServed(path, config)) ? viaSocket(path, work) : inThisProcess(config, work),
-  );
+  for (const dataDir of [config.dataDir, ...nodeDirectoriesIn(config.dataDir)]) {
+    const served = await withSocketPath(adminSocketOf(dataDir), async (path) =>
+      (await isServed(path, config)) ? { answer: await viaSocket(path, work) } : undefined,
+    );
+    if (served !== undefined) return served.answer;
+  }
+  return inThisProcess(config, work);
 }
 
 async function viaSocket<T>(path: string, work: (calls: AdminCalls) => Promise<T>): Promise<T> {
@@ -153,7 +159,7 @@ function refuseNewDirectory(config: Config): void {
   }
   throw new ParleyError(
     'BAD_FIELD',
-    `${config.dataDir} is not the data directory of a server that has run: start the server once, or name its directory with --data-dir or PARLEY_DATA_DIR`,
+    `${config.dataDir} is not the data directory of a server that has run: start the server once, or name its directory with --data-dir or PARLEY_DATA_DIR${clusterHint(config.dataDir)}`,
   );
 }
 

@@ -31,6 +31,7 @@ import { answerCall, callsVia, type AdminCalls, type AdminHandlers } from './adm
 import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { REPLICAS_UNSAID, clusterView, type AskedNode } from './cluster-view.ts';
 import { diskOf } from './disk-use.ts';
+import { clusterHint } from './local-nodes.ts';
 import { LogService, type LogsOfOperator } from './log-service.ts';
 import { nodeMethod } from './node-methods.ts';
 import {
@@ -448,7 +449,7 @@ export function noCluster({ dataDir }: Config): ClusterHandlers & MemberHandlers
     Promise.reject(
       new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `no server runs on ${dataDir}: ask where a node of the cluster runs`,
+        `no server runs on ${dataDir}: ask where a node of the cluster runs${clusterHint(dataDir)}`,
       ),
     );
   return {

@@ -9,6 +9,7 @@ import { processUsing } from '../data-directory.ts';
 import { programVersion } from '../version.ts';
 import type { ClusterHandlers } from './admin-service.ts';
 import { diskUseOf } from './disk-use.ts';
+import { clusterHint, nodeDirectoriesIn } from './local-nodes.ts';
 
 /** The state of a running node. */
 export interface NodeState {
@@ -56,7 +57,7 @@ export async function stoppedStatus({ dataDir }: Config): Promise<Fields<ServerS
   const user = processUsing(dataDir);
   return {
     running: false,
-    notReady: [whyStopped(dataDir, user)],
+    notReady: [whyStopped(dataDir, user) + clusterHint(dataDir)],
     version: programVersion(),
     processId: user ?? 0,
     dataDir,
@@ -66,6 +67,8 @@ export async function stoppedStatus({ dataDir }: Config): Promise<Fields<ServerS
 }
 
 function whyStopped(dataDir: string, user: number | undefined): string {
+  if (nodeDirectoriesIn(dataDir).length > 0)
+    return 'this is the directory of several nodes ("parley cluster"), and none of them answers';
   if (user !== undefined)
     return `process ${user} uses this data directory and does not answer: a server that begins or ends, or another command`;
   return existsSync(dataDir)

@@ -1,4 +1,5 @@
 /** What is wrong with a cluster, as far as its nodes can tell, and what to do about it. */
+import { CUT_OFF } from '../../gateways/cut-off.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   Cluster,
@@ -123,7 +124,9 @@ function ofNode({ node, clockAheadMs, state }: Told): Finding[] {
   else if (state.notReady.length > 0)
     add(
       `does not serve: ${state.notReady.join('; ')}`,
-      'wait if it was just started, else read its log',
+      state.notReady.includes(CUT_OFF)
+        ? 'start the nodes that are away; if they run, look at the network between them and this one'
+        : 'wait if it was just started, else read its log',
     );
   if (Math.abs(clockAheadMs) > CLOCK_MS)
     add(

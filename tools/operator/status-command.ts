@@ -7,14 +7,17 @@ import { momentOf, out, sizeOf } from './output.ts';
 
 /** As service managers say "not running" (LSB, "status"). */
 const EXIT_NOT_RUNNING = 3;
+/** Whenever /readyz answers 503. */
+const EXIT_NOT_READY = 1;
 
 export function statusCommand(): Command {
   const command = new Command('status').description(
-    `whether the server runs, since when, where, with how many people and which other nodes (exit code ${EXIT_NOT_RUNNING}: it does not run)`,
+    `whether the server runs, since when, where, with how many people and which other nodes (exit code ${EXIT_NOT_READY}: it is not ready, ${EXIT_NOT_RUNNING}: it does not run)`,
   );
   return withJson(command).action(async (options: JsonOption) => {
     const status = await ask(command, (admin) => admin.getStatus({}));
     if (!status.running) process.exitCode = EXIT_NOT_RUNNING;
+    else if (status.notReady.length > 0) process.exitCode = EXIT_NOT_READY;
     tell(options, status, () => {
       const { users, notReady } = status;
       const why = notReady.join('; ');
