@@ -9,7 +9,11 @@ import { say } from './say.ts';
 export function Backups(): ReactNode {
   const operator = useOperator();
   const times = useTimes();
-  const { answer, trouble, again } = useAnswer<Kept>('ListBackups');
+  const { answer, trouble, again } = useAnswer<Kept>(
+    'ListBackups',
+    {},
+    ({ making }) => making === true,
+  );
   if (answer === undefined) return <Trouble text={trouble} again={again} />;
   const { place = '', making = false, fault = '', backups = [] } = answer;
   if (place === '') return <p className="muted">{say.noBackupPlace}</p>;

@@ -22,15 +22,25 @@ export interface Quota {
 }
 
 export interface ServerStatus {
-  readonly notReady?: readonly string[];
-  readonly version?: string;
   readonly startTimeMs?: number;
   readonly url?: string;
-  readonly connections?: number;
   readonly users?: { readonly total?: number; readonly disabled?: number };
   readonly diskUsedBytes?: number;
   readonly diskFreeBytes?: number;
+}
+
+export interface Cluster {
   readonly nodes?: readonly ClusterNode[];
+  readonly shards?: readonly {
+    readonly leader?: number;
+    readonly stoppedNodes?: readonly number[];
+  }[];
+}
+
+export interface NodeTrouble {
+  readonly node: number;
+  readonly what: string;
+  readonly advice: string;
 }
 
 export interface ClusterNode {
@@ -48,6 +58,8 @@ export interface ClusterNode {
     readonly drained?: boolean;
     readonly connections?: number;
     readonly diskFreeBytes?: number;
+    readonly diskTotalBytes?: number;
+    readonly diskFreePercentMin?: number;
     readonly roles?: readonly string[];
   };
 }

@@ -6,6 +6,8 @@ import { say } from './say.ts';
 
 const SERVICE = '/parley.admin.v1.AdminService/';
 const DEADLINE_MS = 30_000;
+/** Far below an account's rate of requests. The audit log notes the same look once in ten minutes. */
+const WATCH_MS = 4000;
 
 /** What the server refused, with its own words, which name the cause and what to do. */
 export class Refusal extends Error {
@@ -89,8 +91,17 @@ export interface Asked<T> {
   readonly again: () => void;
 }
 
-/** The answer to a question that stands on the page; undefined = it is not to be asked. */
-export function useAnswer<T>(method: string, request: object | undefined = {}): Asked<T> {
+export const ALWAYS = (): boolean => true;
+
+/**
+ * The answer to a question that stands on the page; undefined = it is not to be asked. With `mayChange` it is asked
+ * again every few seconds while the page is seen: after a failure, and after an answer of which that holds.
+ */
+export function useAnswer<T>(
+  method: string,
+  request: object | undefined = {},
+  mayChange?: (answer: T) => boolean,
+): Asked<T> {
   const operator = useOperator();
   const asked = request === undefined ? undefined : JSON.stringify(request);
   const [told, setTold] = useState<{ asked?: string; answer?: T; trouble?: string }>({});
@@ -108,11 +119,31 @@ export function useAnswer<T>(method: string, request: object | undefined = {}): 
   }, [operator, method, asked, turn]);
   const again = useCallback(() => setTurn((now) => now + 1), []);
   const isOfThis = told.asked === asked && asked !== undefined;
+  const isWatched =
+    isOfThis && mayChange !== undefined && (told.answer === undefined || mayChange(told.answer));
+  // Counted from each answer, so that questions do not pile up before a slow server.
+  useEffect(() => (isWatched ? soonIfSeen(again) : undefined), [isWatched, told, again]);
   return {
     answer: isOfThis ? told.answer : undefined,
     trouble: isOfThis ? told.trouble : undefined,
     again,
   };
+}
+
+/** Once: in a few seconds, or when a hidden page is seen again. Returns what calls it off. */
+function soonIfSeen(act: () => void): () => void {
+  const look = (): void => {
+    if (document.hidden) return;
+    end();
+    act();
+  };
+  const timer = setTimeout(look, WATCH_MS);
+  const end = (): void => {
+    clearTimeout(timer);
+    document.removeEventListener('visibilitychange', look);
+  };
+  document.addEventListener('visibilitychange', look);
+  return end;
 }
 
 export interface Listed<T> {

@@ -35,7 +35,11 @@ export const deAdmin: typeof enAdmin = {
   confirmElse: 'Du meldest dich ohne Passwort an: Melde dich ab und wieder an, dann komm zurück.',
 
   isWell: 'Alles in Ordnung',
-  isNotReady: 'Nicht bereit',
+  needsLook: 'Etwas braucht einen Blick',
+  standstill: { some: 'Manche Chats stehen still', all: 'Alle Chats stehen still' },
+  doctorKnows: '„parley doctor“ vergleicht auch Uhren und Einstellungen und sagt, was zu tun ist.',
+  nearlyFull: 'seine Platte ist fast voll',
+  shardStopped: 'ein Shard steht dort nach einem Fehler still',
   version: 'Version',
   runsSince: 'Läuft seit',
   peopleCount: (total, disabled) =>
@@ -50,7 +54,8 @@ export const deAdmin: typeof enAdmin = {
     count === 0
       ? 'Keine offenen Meldungen'
       : `${count}${hasMore ? '+' : ''} offene ${count === 1 ? 'Meldung' : 'Meldungen'}`,
-  nodesAway: (count) => `${many(count, 'Knoten ist', 'Knoten sind')} nicht zu erreichen`,
+  nodesServing: (count, of) => `${count} von ${of} in Betrieb`,
+  leastFree: (free) => `${free} frei auf dem vollsten Knoten`,
 
   findPerson: 'Name oder Benutzername',
   onlyDisabled: 'Nur gesperrte',
@@ -194,7 +199,14 @@ export const deAdmin: typeof enAdmin = {
   node: (node) => `Knoten ${node}`,
   leads: (count) => `leitet ${many(count, 'Shard', 'Shards')}`,
   behind: (count) => `${count.toLocaleString('de')} Einträge zurück`,
-  drained: 'geleert',
+  standings: {
+    serves: 'in Betrieb',
+    away: 'nicht erreichbar',
+    drained: 'geleert',
+    notReady: 'nicht bereit',
+  },
+  standstillMore:
+    'Ein Chat braucht mehr als die Hälfte der Knoten, die ihn halten. Starte die fehlenden: Dann geht er von selbst weiter.',
   drain: 'Leeren',
   askDrain: (node) => `Knoten ${node} leeren?`,
   askDrainMore:

@@ -35,7 +35,11 @@ export const enAdmin = {
 
   // Overview
   isWell: 'All is well',
-  isNotReady: 'Not ready',
+  needsLook: 'Something needs a look',
+  standstill: { some: 'Some chats stand still', all: 'All chats stand still' },
+  doctorKnows: '“parley doctor” also compares clocks and settings, and says what to do.',
+  nearlyFull: 'its disk is nearly full',
+  shardStopped: 'a shard met a fault and stands still there',
   version: 'Version',
   runsSince: 'Runs since',
   peopleCount: (total: number, disabled: number) =>
@@ -50,7 +54,8 @@ export const enAdmin = {
     count === 0
       ? 'No open reports'
       : `${count}${hasMore ? '+' : ''} open ${count === 1 ? 'report' : 'reports'}`,
-  nodesAway: (count: number) => `${many(count, 'node', 'nodes')} cannot be reached`,
+  nodesServing: (count: number, of: number) => `${count} of ${of} serving`,
+  leastFree: (free: string) => `${free} free on the fullest node`,
 
   // People
   findPerson: 'Name or username',
@@ -200,7 +205,9 @@ export const enAdmin = {
   node: (node: number) => `Node ${node}`,
   leads: (count: number) => `leads ${many(count, 'shard', 'shards')}`,
   behind: (count: number) => `${count.toLocaleString()} entries behind`,
-  drained: 'drained',
+  standings: { serves: 'serves', away: 'away', drained: 'drained', notReady: 'not ready' },
+  standstillMore:
+    'A chat needs more than half of the nodes that hold it. Start those that are away: it then goes on by itself.',
   drain: 'Drain',
   askDrain: (node: number) => `Drain node ${node}?`,
   askDrainMore: 'People on it are led to other nodes. It takes nobody until you undrain it.',
