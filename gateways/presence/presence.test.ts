@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { PresenceBoard } from '../../broker/service/presence-board.ts';
 import { hex } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { encodeId, newRawId } from '../../core/ids.ts';
+import { encodeId, newRawId, slotOf } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { PresenceQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
@@ -16,7 +16,12 @@ import { Presence } from './presence.ts';
 const { input, output } = queryNamed('Link.Presence');
 const ANN = newRawId(1);
 const BOB = newRawId(2);
+const SHARDS = 4;
 const SEEN_MS = 1_600_000_000_000;
+
+function shardOf(user: Uint8Array): number {
+  return slotOf(user) % SHARDS;
+}
 
 class Watcher {
   readonly heard: ShownPresence[] = [];
@@ -35,6 +40,8 @@ class Cluster {
   readonly time = new VirtualTime();
   boards: (PresenceBoard | undefined)[] = [this.board(), this.board()];
   leader = 0;
+  /** Shards that another store leads than `leader`. */
+  readonly apart = new Map<number, number>();
   questions = 0;
   readonly accounts = new Map<string, ChosenPresence>();
 
@@ -42,10 +49,14 @@ class Cluster {
     return new PresenceBoard(this.time);
   }
 
+  leaderOf(shard: number): number {
+    return this.apart.get(shard) ?? this.leader;
+  }
+
   gateway(server: string): Presence {
-    const query: Stores['query'] = (_, bytes, done) => {
+    const query: Stores['query'] = ({ key }, bytes, done) => {
       this.questions++;
-      const asked = this.leader;
+      const asked = this.leaderOf(shardOf(key));
       this.time.soon(() => {
         const board = this.boards[asked];
         if (board === undefined) return done(new ParleyError('PROTOCOL_UNSUPPORTED', 'old'));
@@ -55,14 +66,14 @@ class Cluster {
       });
     };
     const presence = new Presence({
-      stores: { query, leaderOfShard: () => this.leader },
+      stores: { query, leaderOfShard: (shard) => this.leaderOf(shard) },
       identity: {
         presences: (users) =>
           Promise.resolve(users.flatMap((user) => this.accounts.get(hex(user)) ?? [])),
       },
       clock: this.time,
       timers: this.time,
-      shardCount: 4,
+      shardCount: SHARDS,
       server,
       isOn: true,
     });
@@ -141,6 +152,23 @@ describe('who is there (R050, R053, R054, R055)', () => {
     near.left(ANN, 0, true);
     await cluster.time.advance(2_000);
     assert.equal(bob.last, 'offline');
+  });
+
+  it('a store that has handed a shard on is not believed when it misses the heartbeats of its users', async () => {
+    const { cluster, near, far, bob } = house();
+    // For this one's heartbeats the gateway goes on asking the store that led before.
+    let other = BOB;
+    while (shardOf(other) === shardOf(ANN)) other = newRawId(2);
+    cluster.set(other, 'online', 1);
+    far.arrived(other);
+    far.watch(bob, [ANN]);
+    near.arrived(ANN);
+    await cluster.time.advance(2_000);
+    const told = bob.heard.length;
+    cluster.apart.set(shardOf(ANN), 1);
+    await cluster.time.advance(180_000);
+    assert.equal(bob.last, 'online');
+    assert.equal(bob.heard.length, told);
   });
 
   it('invisible looks like having left, coming and going then changes nothing', async () => {

@@ -50,6 +50,7 @@ const { number, input, output } = queryNamed('Link.Presence');
 
 export class Presence {
   readonly #options: PresenceOptions;
+  readonly #shardOf: (user: Uint8Array) => number;
   readonly #here: PeopleHere;
   readonly #watched: WatchedPeople;
   /** By shard, the store that was told and asked. */
@@ -64,9 +65,9 @@ export class Presence {
 
   constructor(options: PresenceOptions) {
     this.#options = options;
-    const shardOf = (user: Uint8Array): number => slotOf(user) % options.shardCount;
-    this.#here = new PeopleHere(options.clock, shardOf);
-    this.#watched = new WatchedPeople(options.clock, shardOf);
+    this.#shardOf = (user) => slotOf(user) % options.shardCount;
+    this.#here = new PeopleHere(options.clock, this.#shardOf);
+    this.#watched = new WatchedPeople(options.clock, this.#shardOf);
     this.#leaders = Array.from({ length: options.shardCount }, () => -1);
   }
 
@@ -225,8 +226,11 @@ export class Presence {
     const { states, through, anew } = answer;
     this.#through[store] = through;
     if (anew) return this.#beginAnew((shard) => this.#leaders[shard] === store);
-    const absent = new Map(users.map((user) => [hex(user), user]));
+    // A store that has handed a shard on hears no heartbeats of its users, and a minute later takes them for gone.
+    const isLed = (user: Uint8Array): boolean => this.#leaders[this.#shardOf(user)] === store;
+    const absent = new Map(users.filter(isLed).map((user) => [hex(user), user]));
     for (const state of states) {
+      if (!isLed(state.user)) continue;
       absent.delete(hex(state.user));
       if (state.status !== 'offline') this.#here.learn(state.user, state.status, state.version);
       if (this.#watched.state(state.user, state)) this.#lookUp([state.user]);
