@@ -1,5 +1,6 @@
 import 'fake-indexeddb/auto';
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { describe, it } from 'mocha';
 import { storeContract } from '../../test/store-contract.ts';
 import { indexedDbStore } from './indexeddb.ts';
@@ -17,6 +18,42 @@ describe('IndexedDB store', () => {
     await second.open();
     assert.equal((await second.readOwn('outbox', under()))[0]?.value, 'text');
     await second.close();
+  });
+
+  it('writes that wait for the disk share one transaction, in their order', async () => {
+    const store = indexedDbStore('gathered');
+    await store.open();
+    const fence = await store.claim();
+    const begun = mock.method(IDBDatabase.prototype, 'transaction');
+    const writes = Array.from({ length: 20 }, (_, i) =>
+      store.writeOwn([{ table: i % 2 === 0 ? 'outbox' : 'drafts', key: [1], value: i }], fence),
+    );
+    await Promise.all(writes).finally(() => begun.mock.restore());
+    assert.equal(begun.mock.callCount(), 1);
+    assert.equal((await store.readOwn('outbox', under()))[0]?.value, 18);
+    assert.equal((await store.readOwn('drafts', under()))[0]?.value, 19);
+    await store.close();
+  });
+
+  it('no write joins one before it across a wipe, or under another fence', async () => {
+    const store = indexedDbStore('apart');
+    await store.open();
+    const fence = await store.claim();
+    const put = (key: number, held: number): Promise<void> =>
+      store.writeOwn([{ table: 'outbox', key: [key], value: key }], held);
+    await Promise.all([
+      put(1, fence),
+      store.wipe('own'),
+      put(2, fence),
+      assert.rejects(put(3, fence - 1), { reason: 'FENCED' }),
+      put(4, fence),
+    ]);
+    const kept = await store.readOwn('outbox', under());
+    assert.deepEqual(
+      kept.map(({ value }) => value),
+      [2, 4],
+    );
+    await store.close();
   });
 
   it('a database closed by the browser rejects until it is opened again', async () => {

@@ -1,8 +1,11 @@
 /**
  * The store over IndexedDB. It has two databases, so that losing the cache never touches `own`. The fence
  * lies in `own` and is read in each transaction that writes.
+ *
+ * Transactions that write run one after another, and each of `own` waits for the disk. A message takes several.
+ * So writes to `own` join the transaction that waits for its turn: a slow device makes larger ones, not a longer line.
  */
-import { type IDBPDatabase, type IDBPObjectStore, openDB } from 'idb';
+import { type IDBPDatabase, type IDBPObjectStore, type IDBPTransaction, openDB } from 'idb';
 import { ClientError } from '../protocol/errors.ts';
 import {
   type CacheTable,
@@ -27,6 +30,14 @@ const READ_MAX = 1_000_000;
 type Database = IDBPDatabase;
 type AnyTable = OwnTable | CacheTable;
 type ReadTable = IDBPObjectStore<unknown, [AnyTable], AnyTable, 'readonly'>;
+type WriteTransaction = IDBPTransaction<unknown, AnyTable[], 'readwrite'>;
+
+/** A transaction of `own` that has not had its turn yet. */
+interface Gathering {
+  readonly fence: number;
+  readonly puts: StorePut<OwnTable>[];
+  readonly done: Promise<void>;
+}
 
 /** `name`: one per account, for instance `parley-usr_…`. */
 export function indexedDbStore(name: string): StorePort {
@@ -38,6 +49,7 @@ class IdbStore implements StorePort {
   readonly #open = new Map<DatabaseName, Database>();
   /** Reads of one table that begin in one turn share a transaction: the first screen takes fifty. */
   readonly #reading = new Map<string, ReadTable>();
+  #gathering: Gathering | undefined;
 
   constructor(name: string) {
     this.#name = name;
@@ -70,13 +82,22 @@ class IdbStore implements StorePort {
     return this.#read('cache', table, range);
   }
 
-  writeOwn(puts: readonly StorePut<OwnTable>[], fence: number): Promise<void> {
-    // `own` has reached the disk when this resolves.
-    return this.#write('own', puts, { fence, durability: 'strict' });
+  /** `own` has reached the disk when this resolves. */
+  async writeOwn(puts: readonly StorePut<OwnTable>[], fence: number): Promise<void> {
+    checkSizes(puts);
+    if (this.#gathering?.fence !== fence) this.#gathering = this.#gather(fence);
+    for (const put of puts) this.#gathering.puts.push(put);
+    return this.#gathering.done;
   }
 
-  writeCache(puts: readonly StorePut<CacheTable>[], fence: number): Promise<void> {
-    return this.#write('cache', puts, { fence, durability: 'relaxed' });
+  async writeCache(puts: readonly StorePut<CacheTable>[], fence: number): Promise<void> {
+    checkSizes(puts);
+    const tables = [...new Set<AnyTable>(['meta', ...puts.map((put) => put.table)])];
+    const transaction = this.#database('cache').transaction(tables, 'readwrite', {
+      durability: 'relaxed',
+    });
+    const held: unknown = await transaction.objectStore('meta').get(FENCE_KEY);
+    return commit(transaction, puts, held === fence);
   }
 
   async wipe(database: DatabaseName): Promise<void> {
@@ -99,25 +120,21 @@ class IdbStore implements StorePort {
     return fence;
   }
 
-  async #write(
-    database: DatabaseName,
-    puts: readonly StorePut<AnyTable>[],
-    o: { readonly fence: number; readonly durability: 'strict' | 'relaxed' },
-  ): Promise<void> {
-    checkSizes(puts);
-    const tables = [...new Set<AnyTable>(['meta', ...puts.map((put) => put.table)])];
-    const { durability } = o;
-    const transaction = this.#database(database).transaction(tables, 'readwrite', { durability });
-    const held: unknown = await transaction.objectStore('meta').get(FENCE_KEY);
-    if (held !== o.fence) {
-      transaction.abort();
-      await transaction.done.catch(() => undefined);
-      throw new ClientError('FENCED', 'another owner took over');
-    }
-    await Promise.all([
-      ...puts.map((put) => write(transaction.objectStore(put.table), put)),
-      transaction.done,
-    ]);
+  #gather(fence: number): Gathering {
+    const tables: AnyTable[] = [...TABLES.own];
+    const transaction = this.#database('own').transaction(tables, 'readwrite', {
+      durability: 'strict',
+    });
+    const puts: StorePut<OwnTable>[] = [];
+    // The fence is read when the transactions before have ended.
+    const done = transaction
+      .objectStore('meta')
+      .get(FENCE_KEY)
+      .finally(() => {
+        if (this.#gathering?.puts === puts) this.#gathering = undefined;
+      })
+      .then((held: unknown) => commit(transaction, puts, held === fence));
+    return { fence, puts, done };
   }
 
   async #read(
@@ -176,6 +193,8 @@ class IdbStore implements StorePort {
   }
 
   #database(database: DatabaseName): Database {
+    // Another transaction begins: no later write may overtake it.
+    if (database === 'own') this.#gathering = undefined;
     const open = this.#open.get(database);
     if (open === undefined) throw new DOMException('the database is closed', 'InvalidStateError');
     return open;
@@ -185,6 +204,22 @@ class IdbStore implements StorePort {
 /** The fence lies beside the data and is not part of it. */
 function isData(pair: StoredPair): boolean {
   return pair.key[0] !== FENCE_KEY[0];
+}
+
+async function commit(
+  transaction: WriteTransaction,
+  puts: readonly StorePut<AnyTable>[],
+  isOwner: boolean,
+): Promise<void> {
+  if (!isOwner) {
+    transaction.abort();
+    await transaction.done.catch(() => undefined);
+    throw new ClientError('FENCED', 'another owner took over');
+  }
+  await Promise.all([
+    ...puts.map((put) => write(transaction.objectStore(put.table), put)),
+    transaction.done,
+  ]);
 }
 
 async function write(
