@@ -100,7 +100,7 @@ export interface ConversationRow {
   readonly archived: boolean;
   /** Text of the draft, if there is one. */
   readonly draft?: string;
-  /** Own messages not yet on the server. */
+  /** Own messages that are not on the server yet and go by themselves: failed ones do not count. */
   readonly waiting: number;
   readonly typing: readonly UserId[];
 }

@@ -65,10 +65,9 @@ export class SendRef implements MessageRef {
     this.#resolve({ conversationId: settled.entry.conversationId, sequence, timeMs });
   }
 
-  rejected({ reason, metadata }: Failure): void {
+  rejected(failure: Failure): void {
     this.#isRejected = true;
-    const more = metadata === undefined ? {} : { metadata };
-    this.#reject(new ClientError(reason, 'not sent', more));
+    this.#reject(new ClientError(failure.reason, 'not sent', failure));
   }
 
   /** The message is to be sent after all: `accepted` is a promise to be settled again. */

@@ -202,6 +202,24 @@ describe('sending', () => {
     assert.deepEqual(late.state.get(), { is: 'FAILED', reason, retryable: false });
   });
 
+  it('the list counts as waiting what goes by itself, and not what has failed', async () => {
+    const world = new World();
+    const ana = await world.started(ANA);
+    const chat = ana.client.direct(BO);
+    const list = ana.client.conversations({ filter: 'all' });
+    world.server.onRequest = (frame) =>
+      frame.send === undefined ? undefined : { error: { reason: 'PAYLOAD_TOO_LARGE' } };
+    const refused = chat.send(say('refused'));
+    await world.advance(300);
+    assert.equal(refused.state.get().is, 'FAILED');
+    assert.equal(list.get().rows[0]?.waiting, 0);
+    world.server.isUp = false;
+    world.server.cut();
+    chat.send(say('waits'));
+    await world.advance(300);
+    assert.equal(list.get().rows[0]?.waiting, 1);
+  });
+
   it('an offline edit against a delete: deleted (web case 41)', async () => {
     const world = new World();
     const ana = await world.started(ANA);

@@ -126,7 +126,7 @@ export function listRowOf(
     pinned: info.pinned,
     archived: info.archived,
     ...(context.draft === '' ? {} : { draft: context.draft }),
-    waiting: context.pending.length,
+    waiting: context.pending.filter(({ entry }) => entry.failed === undefined).length,
     typing: context.typing,
   };
 }
