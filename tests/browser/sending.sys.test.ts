@@ -126,7 +126,8 @@ describe('sending in a browser', () => {
   it('three sent offline stand below the unsent mark after a reload, then go in order (case 6)', async () => {
     ana.device.proxy.cut();
     for (const text of ['off 1', 'off 2', 'off 3']) await send(ana.page, text);
-    await ana.page.locator('[data-unsent="3"]').waitFor();
+    await ana.page.locator('[data-unsent="3"]', { hasText: '3 not sent yet' }).waitFor();
+    await ana.page.locator('[data-step="saving"]').first().waitFor({ state: 'detached' });
     await ana.page.reload();
     await ready(ana.page);
     await until(ana.page, (rows) => rows.slice(-3).every((row) => row.state === 'SENDING'));

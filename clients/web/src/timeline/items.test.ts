@@ -72,6 +72,14 @@ describe('timeline items', () => {
     assert.equal(shape(itemsOf(rows, options({ newFrom: 2 }))), 'day a^$ b^$ c^$ new d^$');
   });
 
+  it('a new row leaves the runs of the others the same objects, so that they are not rendered again', () => {
+    const rows = [1, 2, 3, 4].map((sequence) => message({ key: `m${sequence}`, sequence }));
+    const runsOf = (shown: readonly Row[]): unknown[] =>
+      itemsOf(shown, options()).flatMap((item) => (item.is === 'row' ? [item.run] : []));
+    const after = runsOf([...rows, pending('p', NOON)]);
+    for (const [at, run] of runsOf(rows).entries()) assert.equal(after[at], run);
+  });
+
   it('a day line stands before the first row of each day and ends the run', () => {
     const rows = [
       message({ key: 'a', sequence: 1, timeMs: NOON + 11.99 * HOUR }),
@@ -101,9 +109,9 @@ describe('timeline items', () => {
     assert.equal(shape(items), 'day a^$ unsent2 p^ q$');
   });
 
-  it('what is being written is not on this device yet, and a reload may lose it to the draft', () => {
+  it('the unsent mark counts every row with a clock, also one that is still being written', () => {
     const saving = { is: 'SENDING', step: 'saving' } as const;
-    assert.equal(isWaiting(saving), false);
+    assert.ok(isWaiting(saving));
     assert.ok(isWaiting({ is: 'SENDING', step: 'queued' }));
     const own = pending('p', NOON);
     const state = { get: () => saving, subscribe: () => () => undefined };
@@ -111,10 +119,18 @@ describe('timeline items', () => {
     assert.deepEqual(pendingStatesOf(rows), [state]);
   });
 
-  it('what failed waits for no network, and stands above the unsent mark', () => {
+  it('what failed waits for nothing, and stands above the unsent mark', () => {
     const failed = { is: 'FAILED', reason: 'CURSOR_TRUNCATED', retryable: true } as const;
     assert.equal(isWaiting(failed), false);
     const state = { get: () => failed, subscribe: () => () => undefined };
+    const rows = [{ ...pending('p', NOON), state }, pending('q', NOON)];
+    assert.equal(shape(itemsOf(rows, options({ unsent: 1 }))), 'p^ unsent1 q$');
+  });
+
+  it('what has its tick stands above the unsent mark, also before its row has a sequence', () => {
+    const sent = { is: 'SENT' } as const;
+    assert.equal(isWaiting(sent), false);
+    const state = { get: () => sent, subscribe: () => () => undefined };
     const rows = [{ ...pending('p', NOON), state }, pending('q', NOON)];
     assert.equal(shape(itemsOf(rows, options({ unsent: 1 }))), 'p^ unsent1 q$');
   });

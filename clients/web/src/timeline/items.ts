@@ -29,6 +29,12 @@ export interface ItemOptions {
 
 export const RUN_GAP_MS: number = 5 * 60_000;
 
+// Rows are rendered again when a property is another object, so each place in a run is one object.
+const FIRST: Run = { first: true, last: false };
+const MIDDLE: Run = { first: false, last: false };
+const LAST: Run = { first: false, last: true };
+const ALONE: Run = { first: true, last: true };
+
 export function itemsOf(rows: readonly Row[], options: ItemOptions): Item[] {
   const items: Item[] = [];
   let day = '';
@@ -47,14 +53,14 @@ export function itemsOf(rows: readonly Row[], options: ItemOptions): Item[] {
       items.push({ is: 'new', key: 'new' });
       hasNew = isMarked = true;
     }
-    if (!hasUnsent && isPending(row) && !hasFailed(row)) {
+    if (!hasUnsent && hasClock(row)) {
       // This mark comes and goes. It ends no run, so that no row changes its height for it.
       items.push({ is: 'unsent', key: 'unsent', count: options.unsent });
       hasUnsent = true;
     }
     const first = isMarked || startsRun(row, before, options.decided);
     if (first) endRun(items);
-    items.push({ is: 'row', key: row.key, row, run: { first, last: false } });
+    items.push({ is: 'row', key: row.key, row, run: first ? FIRST : MIDDLE });
     before = row;
   }
   endRun(items);
@@ -68,13 +74,14 @@ export function pendingStatesOf(rows: readonly Row[]): Store<SendState>[] {
   );
 }
 
-/** Whether it will go by itself, also after a reload. What is being written would not yet, and what failed never. */
+/** Whether its row shows a clock. An accepted message has its tick a moment before its row has a sequence. */
 export function isWaiting(state: SendState): boolean {
-  return state.is !== 'FAILED' && !(state.is === 'SENDING' && state.step === 'saving');
+  return state.is === 'SENDING';
 }
 
-function hasFailed(row: Row): boolean {
-  return row.is === 'message' && row.state?.get().is === 'FAILED';
+function hasClock(row: Row): boolean {
+  if (row.is !== 'message' || !isPending(row)) return false;
+  return row.state === undefined || isWaiting(row.state.get());
 }
 
 export function isPending(row: Row): boolean {
@@ -119,7 +126,7 @@ function endRun(items: Item[]): void {
   for (let i = items.length - 1; i >= 0; i--) {
     const item = items[i];
     if (item?.is !== 'row') continue;
-    if (!item.run.last) items[i] = { ...item, run: { first: item.run.first, last: true } };
+    if (!item.run.last) items[i] = { ...item, run: item.run.first ? ALONE : LAST };
     return;
   }
 }

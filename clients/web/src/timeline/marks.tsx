@@ -25,7 +25,7 @@ export function NewMark({ count }: { count: number }): ReactNode {
 export function UnsentMark({ count }: { count: number }): ReactNode {
   return (
     <div className="mark mark-unsent" data-unsent={count}>
-      <span>{words.waitingForNetwork(count)}</span>
+      <span>{words.notSentYet(count)}</span>
     </div>
   );
 }

@@ -62,12 +62,6 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const time = useTimes().timeOf(row.timeMs);
   // One that is written now rises into its place.
   const [isFresh] = useState(row.sequence === undefined);
-  const menu = (e: MouseEvent<HTMLElement>): void => {
-    if (window.getSelection()?.isCollapsed === false) return;
-    e.preventDefault();
-    const isKey = e.clientX === 0 && e.clientY === 0;
-    actions.openMenu(row.key, isKey ? e.currentTarget : { x: e.clientX, y: e.clientY });
-  };
   const label = [
     row.mine ? words.youName : name,
     saidOf(row, client),
@@ -84,11 +78,12 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
       data-key={row.key}
       data-sequence={row.sequence}
       data-state={state?.is}
+      data-step={state?.is === 'SENDING' ? state.step : undefined}
       tabIndex={props.isActive ? 0 : -1}
       aria-label={label.filter((part) => part !== '').join(', ')}
       aria-posinset={row.sequence}
       aria-setsize={props.setSize}
-      onContextMenu={menu}
+      onContextMenu={(e) => openMenuAt(e, props)}
     >
       {props.isGroup && !row.mine && run.last && (
         <SpeakerFlag userId={row.sender} hue={props.hue} />
@@ -122,6 +117,13 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
     </article>
   );
 });
+
+function openMenuAt(e: MouseEvent<HTMLElement>, { row, actions }: MessageProps): void {
+  if (window.getSelection()?.isCollapsed === false) return;
+  e.preventDefault();
+  const isKey = e.clientX === 0 && e.clientY === 0;
+  actions.openMenu(row.key, isKey ? e.currentTarget : { x: e.clientX, y: e.clientY });
+}
 
 /** Its initials are those of the name alone, whatever tells two people of one name apart. */
 function SpeakerFlag({ userId, hue }: { userId: string; hue: number | undefined }): ReactNode {

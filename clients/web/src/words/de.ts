@@ -192,8 +192,7 @@ export const de: Words = {
     `Soll er verschlüsselt sein, warte, bis ${name} Parley auf allen Geräten geöffnet hat.`,
   newMessages: (count) =>
     count > 0 ? many(count, 'neue Nachricht', 'neue Nachrichten') : 'Neue Nachrichten',
-  waitingForNetwork: (count) =>
-    count === 1 ? 'Wartet auf das Netz' : `${count} warten auf das Netz`,
+  notSentYet: (count) => (count === 1 ? 'Noch nicht gesendet' : `${count} noch nicht gesendet`),
   notLoaded: (count) => many(count, 'Nachricht nicht geladen', 'Nachrichten nicht geladen'),
   showEarlier: (count) => `${many(count, 'frühere Nachricht', 'frühere Nachrichten')} zeigen`,
   loading: 'Wird geladen…',
@@ -289,7 +288,7 @@ export const de: Words = {
   ifLate: 'Kam sie spät? Die Verwaltung findet hiermit heraus, warum:',
   sentAt: (time) => `Gesendet: ${time}`,
   waitedUntil: (written, sent) =>
-    `Geschrieben: ${written}. Gesendet: ${sent}. Dazwischen hatte das Gerät keine Verbindung.`,
+    `Geschrieben: ${written}. Gesendet: ${sent}. Dazwischen wartete sie auf dem Gerät.`,
   readTitle: 'Gelesen',
   deliveredTitle: 'Zugestellt',
   waitingTitle: 'Noch nicht zugestellt',

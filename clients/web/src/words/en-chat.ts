@@ -177,8 +177,7 @@ export const enChat = {
     `To encrypt it, wait until ${name} has opened Parley on all their devices.`,
   newMessages: (count: number) =>
     count > 0 ? many(count, 'new message', 'new messages') : 'New messages',
-  waitingForNetwork: (count: number) =>
-    count === 1 ? 'Waiting for the network' : `${count} waiting for the network`,
+  notSentYet: (count: number) => (count === 1 ? 'Not sent yet' : `${count} not sent yet`),
   notLoaded: (count: number) => many(count, 'message not loaded', 'messages not loaded'),
   showEarlier: (count: number) => `Show ${many(count, 'earlier message', 'earlier messages')}`,
   loading: 'Loading…',
@@ -265,7 +264,7 @@ export const enChat = {
   ifLate: 'Was it late? An admin finds out why by this:',
   sentAt: (time: string) => `Sent: ${time}`,
   waitedUntil: (written: string, sent: string) =>
-    `Written: ${written}. Sent: ${sent}. In between the device had no connection.`,
+    `Written: ${written}. Sent: ${sent}. In between it waited on the device.`,
   readTitle: 'Read',
   deliveredTitle: 'Delivered',
   waitingTitle: 'Not delivered yet',
