@@ -15,7 +15,7 @@ import { FEATURE_LEVEL, FEATURE_LEVEL_MAX } from '../broker/conversation/feature
 import type { Clock, Random } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { hex } from '../core/bytes.ts';
-import { newRawId } from '../core/ids.ts';
+import { newRawId, SLOT_COUNT } from '../core/ids.ts';
 import { createFirst } from '../storage-engine/first-file.ts';
 import type { SecretWrap } from './key-wrap.ts';
 import { writeWhole } from './whole-file.ts';
@@ -65,6 +65,12 @@ export function openCluster(parts: ClusterParts): Cluster {
     throw new ParleyError(
       'CORRUPT_ENTRY',
       `${path} is missing from a data directory that was used; restore it from a backup`,
+    );
+  // Not with the other settings: beside data that exist the value is ignored.
+  if (SLOT_COUNT % parts.shards !== 0)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `PARLEY_SHARDS must be a power of two, such as 16, and is ${parts.shards}`,
     );
   const now = parts.clock.nowMs();
   const cluster = {

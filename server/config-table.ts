@@ -272,7 +272,7 @@ export const CONFIG_TABLE: ConfigTable = {
     16,
     'shards',
     { min: 1, max: 256 },
-    'Shards of a new data directory. Fixed at creation: a later value is ignored, with a warning.',
+    'Shards of a new data directory, a power of two. Fixed at creation: a later value is ignored, with a warning.',
   ),
   walSegmentBytes: integer(
     64 * MIB,

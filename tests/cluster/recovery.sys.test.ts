@@ -14,7 +14,7 @@ import { until } from '../system/life-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const OLD_DATA = 'the data of this node are from before the cluster was recovered';
-const SHARDS = 3;
+const SHARDS = 4;
 const WAIT_MS = 120_000;
 
 describe('a cluster that is recovered', function () {
