@@ -163,6 +163,34 @@ describe('five stores', () => {
     await assertAllRead(cluster, number);
   });
 
+  it('change no members before the last of them has the new list', async () => {
+    const cluster = new TestCluster(4, { limits: LIMITS });
+    cluster.away.add(4);
+    const restart = async (replica: number, replicas: number): Promise<void> => {
+      const { options } = cluster.node(replica);
+      assert.ok(options.cluster !== undefined);
+      options.cluster.replicas = replicas;
+      await cluster.node(replica).renew();
+      if (replica === 4) cluster.node(replica).wipe();
+    };
+    for (const replica of [1, 2, 3]) await restart(replica, 3);
+    await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
+    await sayAll(cluster, 1);
+    for (const replica of [4, 1, 2]) {
+      await restart(replica, 4);
+      await cluster.revive(replica);
+      await cluster.advance(30_000);
+    }
+    for (const replica of [1, 2, 3])
+      assert.ok(
+        cluster.node(replica).store.units.every(({ log }) => !log.hasMember(4 as ReplicaId)),
+      );
+    await restart(3, 4);
+    await cluster.revive(3);
+    await cluster.until(() => isPlaced(cluster, 4), SETTLED_MS);
+    await sayAll(cluster, 2);
+  });
+
   it('of which two are lost go on as three that each bring a part', async () => {
     const cluster = await TestCluster.started(5, { limits: LIMITS });
     await sayAll(cluster, 1);

@@ -3,8 +3,9 @@
  * first and votes once it lacks little; who has no place any more leaves. One step at a time: Raft refuses the
  * next until the last is committed.
  *
- * While nodes are given another list one after the other, they see different places. So a shard leaves a node that
- * this configuration still names only when all nodes have said that they go by the same list.
+ * While nodes are restarted with another list one after the other, they see different places. No members change while one
+ * is known to differ: a store that gets state starts anew, and with another one down a shard would have no majority. And a
+ * shard leaves a node that this configuration still names only when all nodes have said that they go by the same list.
  */
 import { crc32 } from 'node:zlib';
 import type { ReplicaId } from '../../../core/ids.ts';
@@ -53,7 +54,7 @@ export class Members {
     for (const peer of this.#others) this.#tell(peer, LEADERS_FLAG.places);
     for (const unit of units) {
       if (!unit.shard.isServing) continue;
-      this.#align(unit);
+      if (!this.#isDisputed) this.#align(unit);
       this.tellLeader(unit);
     }
   }
@@ -83,6 +84,12 @@ export class Members {
 
   get #isAgreed(): boolean {
     return this.#others.every((node) => this.#heard.get(node) === this.#checksum);
+  }
+
+  get #isDisputed(): boolean {
+    return this.#others.some(
+      (node) => (this.#heard.get(node) ?? this.#checksum) !== this.#checksum,
+    );
   }
 
   #placesOf(shard: number): Places {
