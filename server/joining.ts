@@ -117,6 +117,12 @@ export function isLaterEpoch(other: Introduction, own: Introduction): boolean {
   return idIn(other) === idIn(own) && epochIn(other) > epochIn(own);
 }
 
+/** How many of the others are of one cluster that is not this node's. */
+export function mostOfAnother(others: readonly Introduction[], own: Introduction): number {
+  const ids = others.map(idIn).filter((id) => id !== undefined && id !== idIn(own));
+  return Math.max(0, ...ids.map((id) => ids.filter((other) => other === id).length));
+}
+
 function idIn({ clusterFile }: Introduction): string | undefined {
   return /"clusterId":"(\w+)"/.exec(clusterFile)?.[1];
 }

@@ -12,7 +12,8 @@ function nodeOf(clusterId: string, epoch: number): Introduction {
 describe('a node that holds conversations', () => {
   let time: VirtualTime;
   let watch: RecoveryWatch;
-  /** Of node 3; node 2 is silent. */
+  let ofSecond: Introduction | undefined;
+  /** Of node 3. */
   let answer: Introduction | Error | undefined;
   let asked: number;
   let linked: number[];
@@ -21,7 +22,7 @@ describe('a node that holds conversations', () => {
 
   beforeEach(() => {
     [time, answer, asked, ends, errors] = [new VirtualTime(), undefined, 0, 0, []];
-    linked = [];
+    [linked, ofSecond] = [[], undefined];
     watch = new RecoveryWatch({
       others: [2, 3],
       linked: () => Promise.resolve(linked),
@@ -29,7 +30,7 @@ describe('a node that holds conversations', () => {
       introductionOf: async (node) => {
         asked++;
         if (answer instanceof Error) throw answer;
-        return node === 3 ? answer : undefined;
+        return node === 3 ? answer : ofSecond;
       },
       timers: time,
       log: { ...SILENT, error: (message) => void errors.push(message) },
@@ -61,6 +62,16 @@ describe('a node that holds conversations', () => {
       await time.advance(2000);
     }
     assert.deepEqual([ends, errors, asked], [0, [], 16]);
+  });
+
+  it('ends if most nodes are of one other cluster, and not if they differ among themselves', async () => {
+    [answer, ofSecond] = [nodeOf('bb', 1), nodeOf('cc', 1)];
+    await watch.admit();
+    assert.equal(ends, 0);
+    ofSecond = nodeOf('bb', 1);
+    await time.advance(2000);
+    assert.equal(ends, 1);
+    assert.match(errors.join(), /belong to another cluster/);
   });
 
   it('asks only those that have no Link to it', async () => {

@@ -1,7 +1,8 @@
 /**
  * Ends a node once another shows that the cluster was recovered without it. Refused Links are not enough: two old nodes
  * are a majority for each other, and one on a log engine claims its shards alone. They would acknowledge what the
- * recovered cluster never gets.
+ * recovered cluster never gets. The same holds for the disk of a single server, among nodes of which most are of another
+ * cluster.
  *
  * The node asks those of its own list, and heeds nobody who calls: a restored copy that dials its original has a later
  * epoch too.
@@ -9,7 +10,7 @@
 import type { Timer, Timers } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { Logger } from '../core/observe.ts';
-import { isLaterEpoch } from './joining.ts';
+import { isLaterEpoch, mostOfAnother } from './joining.ts';
 import type { Introduction } from './links/node-links.ts';
 
 interface RecoveryWatchParts {
@@ -25,6 +26,10 @@ interface RecoveryWatchParts {
 }
 
 const ASK_AGAIN_MS = 2000;
+const BEFORE_RECOVERY =
+  'the data of this node are from before the cluster was recovered, and it would acknowledge messages that the cluster never gets: move its data directory away, and start it empty, without PARLEY_LOG_URL if it has one';
+const FOREIGN =
+  'the data of this node belong to another cluster than those of most nodes in PARLEY_CLUSTER_NODES: give it its own data directory or an empty one, or correct that list';
 
 export class RecoveryWatch {
   readonly #parts: RecoveryWatchParts;
@@ -60,18 +65,23 @@ export class RecoveryWatch {
   }
 
   async #look(): Promise<void> {
-    const { others, linked, own, introductionOf, log, end } = this.#parts;
+    const { others, linked, own, introductionOf } = this.#parts;
+    const answers: Introduction[] = [];
     const ask = async (node: number): Promise<void> => {
       const answer = await introductionOf(node);
-      if (this.#isOver || answer === undefined || !isLaterEpoch(answer, own())) return;
-      this.stop();
-      log.error(
-        'the data of this node are from before the cluster was recovered, and it would acknowledge messages that the cluster never gets: move its data directory away, and start it empty, without PARLEY_LOG_URL if it has one',
-        { toldBy: node },
-      );
-      end();
+      if (answer === undefined) return;
+      answers.push(answer);
+      if (isLaterEpoch(answer, own())) this.#end(BEFORE_RECOVERY, node);
+      else if (2 * mostOfAnother(answers, own()) > others.length + 1) this.#end(FOREIGN, node);
     };
     const known = await linked();
     await Promise.all(others.filter((node) => !known.includes(node)).map(ask));
+  }
+
+  #end(why: string, toldBy: number): void {
+    if (this.#isOver) return;
+    this.stop();
+    this.#parts.log.error(why, { toldBy });
+    this.#parts.end();
   }
 }

@@ -6,7 +6,7 @@ import { ask, smallNumber, tell, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
 import { momentOf, out, say, table } from './output.ts';
 
-const IN_TURN = 'each when parley node list says that the last one serves';
+const IN_TURN = 'each when parley node list says that the last one serves and is hardly behind';
 
 export function nodeCommand(): Command {
   const node = new Command('node').description('the nodes of the cluster');
