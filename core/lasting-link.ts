@@ -26,6 +26,8 @@ export class LastingLink {
   #link: Link | undefined;
   #writer: SlabWriter;
   #reconnectMs = RECONNECT_MIN_MS;
+  /** Why it was down when the log last said so; undefined = it has been up since. */
+  #toldWhy: string | undefined;
   #isStopped = false;
   connections = 0;
 
@@ -58,7 +60,9 @@ export class LastingLink {
     this.#writer = this.#newWriter();
     // Some sides never answer, but only one that is there keeps a Link open.
     this.#options.timers.after(RECONNECT_MAX_MS, () => {
-      if (this.#link === link) this.#reconnectMs = RECONNECT_MIN_MS;
+      if (this.#link !== link) return;
+      this.#reconnectMs = RECONNECT_MIN_MS;
+      this.#toldWhy = undefined;
     });
     link.listen({
       slab: (slab) => {
@@ -112,7 +116,8 @@ export class LastingLink {
   #connectLater(why: string): void {
     const { to, timers, log } = this.#options;
     if (this.#isStopped) return;
-    log.warn(`the link to ${to} is down`, { why });
+    if (why !== this.#toldWhy) log.warn(`the link to ${to} is down`, { why });
+    this.#toldWhy = why;
     timers.after(this.#reconnectMs, () => this.connect());
     this.#reconnectMs = Math.min(RECONNECT_MAX_MS, this.#reconnectMs * 2);
   }

@@ -59,6 +59,7 @@ import { Wheel } from './wheel.ts';
 interface GatewayOptions {
   /** One for each store: makes a new Link to it. It may throw; then it is called again later. */
   readonly connectStores: readonly (() => Link)[];
+  readonly storeNodes?: readonly number[];
   readonly identity: IdentityPort;
   readonly verifier: TokenVerifier;
   /** Absent = this server takes no files. */
@@ -161,6 +162,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
     this.stores = new Stores({
       quality: this.quality,
       connect: options.connectStores,
+      nodes: options.storeNodes,
       shardCount: options.shardCount,
       clock: options.clock,
       timers: options.timers,

@@ -44,6 +44,8 @@ import { StoreLink, type Route } from './store-link.ts';
 interface StoresOptions {
   /** One for each store: makes a new Link to it. It may throw; then it is called again later. */
   readonly connect: readonly (() => Link)[];
+  /** Numbers of their nodes, for log lines. */
+  readonly nodes?: readonly number[] | undefined;
   readonly shardCount: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -147,7 +149,7 @@ export class Stores implements Metered {
     this.#links = connect.map(
       (connectOne, store) =>
         new StoreLink({
-          to: connect.length === 1 ? 'the store' : `store ${store}`,
+          to: connect.length === 1 ? 'the store' : `node ${options.nodes?.[store] ?? store}`,
           connect: connectOne,
           timers,
           log,

@@ -92,6 +92,8 @@ export function loadConfig(given: ConfigSources): LoadedConfig {
   }
   const config = filled(values);
   if (problems.length === 0) checkTogether(config, problems);
+  // A misspelt name is often why another setting is missing.
+  if (problems.length > 0) problems.push(...unknownVariables(sources.env));
   if (problems.length > 0)
     throw new ParleyError(
       'BAD_FIELD',

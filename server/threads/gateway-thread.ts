@@ -183,6 +183,7 @@ class GatewayThread implements GatewayCalls {
           this.#main.connectStore(transferred(port), node),
         ),
       ),
+      storeNodes: options.nodes,
       identity,
       media: this.#main,
       search: this.#main,
