@@ -28,6 +28,7 @@ import { RecoveryWatch } from './recovery-watch.ts';
 import { callsTo, serveCalls, transferred } from './rpc.ts';
 import { keptClusterOf } from './snapshots/recall-cluster.ts';
 import type { NodeArrivals, NodesCalls, NodesThreadOptions } from './threads/nodes-thread.ts';
+import { collectLessOften } from './threads/spawn.ts';
 
 export interface ClusterLinksParts {
   readonly config: Config;
@@ -75,6 +76,7 @@ export class ClusterLinks {
       logLevel: config.logLevel,
     };
     serveCalls(main.port1, log, { arrived, asked, redeem } satisfies NodeArrivals);
+    collectLessOften();
     this.#worker = spawn('nodes-thread', options, [options.control, options.main]);
     this.#calls = callsTo<NodesCalls>(control.port1);
     this.#recoveries = new RecoveryWatch({
