@@ -21,6 +21,7 @@ import {
   mustFoundAlike,
   unmark,
 } from './joining.ts';
+import { withFormerNodes } from './links/former-nodes.ts';
 import { beginRun } from './links/known-runs.ts';
 import type { NodeLane } from './links/node-links.ts';
 import { REAL_RANDOM, REAL_TIMERS } from './real-time.ts';
@@ -64,7 +65,7 @@ export class ClusterLinks {
       control: control.port2,
       main: main.port2,
       node: config.nodeId,
-      addresses: clusterAddresses(config),
+      addresses: withFormerNodes(config.dataDir, clusterAddresses(config)),
       secret,
       tls: {
         certFile: config.nodeTlsCertFile,

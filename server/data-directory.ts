@@ -25,7 +25,7 @@ import { processState } from './process-state.ts';
 const LOCK = 'lock';
 /** What may lie in a directory that nothing was stored in: a killed first start, a fresh volume. */
 const NOT_DATA =
-  /^(lock.*|node-number|founding|joining|run\.json(\.tmp)?|nodes\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
+  /^(lock.*|node-number|founding|joining|(run|nodes|addresses)\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
 const ATTEMPTS_MAX = 3;
 /** How long to wait for a killed process to end: one of some hundred MB takes a tenth of a second. */
 const DYING_LOOKS_MAX = 40;

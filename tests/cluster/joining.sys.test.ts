@@ -14,6 +14,7 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { until } from '../system/life-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { Talk } from './talking.ts';
+import { leadAll } from './cluster-faults.ts';
 import { isWell } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
@@ -78,10 +79,14 @@ describe('a cluster that gets a node and loses it again', () => {
   }
 
   /** What `node add` and `node remove` ask for. */
-  async function restartInTurn(setting: string): Promise<void> {
+  async function restartInTurn(
+    setting: string,
+    whileDown?: (down: ServerUnderTest) => Promise<void>,
+  ): Promise<void> {
     const [name = '', value = ''] = setting.split(/=(.*)/);
     for (const node of nodes) {
       assert.equal(await node.stop(), 0);
+      await whileDown?.(node);
       await node.start({ [name]: value }, LEVEL_MS);
       const isReady = async (): Promise<boolean> => (await fetch(`${node.url}/readyz`)).ok;
       await until(isReady, 'a restarted node to serve', LEVEL_MS);
@@ -135,7 +140,10 @@ describe('a cluster that gets a node and loses it again', () => {
     };
     await until(mayGo, 'the cluster to do without node 4', LEVEL_MS);
     assert.equal(`${shorter},4=${place}`, longer);
-    await restartInTurn(shorter);
+    // Node 4 still votes: without it most shards would have no majority at the last restart.
+    await restartInTurn(shorter, (down) =>
+      leadAll([...nodes, added].filter((node) => node !== down)),
+    );
     await allWell(3);
     assert.equal(await added.stop(), 0);
     await allWell(3);

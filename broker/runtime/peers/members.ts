@@ -32,12 +32,16 @@ interface MembersParts {
   readonly send: (record: PlacesRecord) => void;
 }
 
+/** A node that went down with another list is waited for this long. */
+const RESTART_LOOKS_MAX = 300;
+
 export class Members {
   readonly #parts: MembersParts;
   readonly #others: readonly ReplicaId[];
   readonly #checksum: number;
-  /** By node: the checksum of its places. */
-  readonly #heard = new Map<ReplicaId, number>();
+  /** By node: the checksum of its places, and at which look it was said last. */
+  readonly #heard = new Map<ReplicaId, { readonly checksum: number; readonly look: number }>();
+  #looks = 0;
 
   constructor(parts: MembersParts) {
     this.#parts = parts;
@@ -46,15 +50,16 @@ export class Members {
   }
 
   heard({ peer, flags, checksum }: PlacesRecord): void {
-    if (flags === LEADERS_FLAG.places) this.#heard.set(peer, checksum);
+    if (flags === LEADERS_FLAG.places) this.#heard.set(peer, { checksum, look: this.#looks });
   }
 
   /** Called once a second. */
   look(units: readonly ShardUnit[]): void {
+    this.#looks++;
     for (const peer of this.#others) this.#tell(peer, LEADERS_FLAG.places);
     for (const unit of units) {
       if (!unit.shard.isServing) continue;
-      if (!this.#isDisputed) this.#align(unit);
+      if (!this.#isDisputed || this.#hasLostVoter(unit)) this.#align(unit);
       this.tellLeader(unit);
     }
   }
@@ -83,13 +88,19 @@ export class Members {
   }
 
   get #isAgreed(): boolean {
-    return this.#others.every((node) => this.#heard.get(node) === this.#checksum);
+    return this.#others.every((node) => this.#heard.get(node)?.checksum === this.#checksum);
   }
 
   get #isDisputed(): boolean {
-    return this.#others.some(
-      (node) => (this.#heard.get(node) ?? this.#checksum) !== this.#checksum,
-    );
+    return this.#others.some((node) => {
+      const { checksum = this.#checksum, look = 0 } = this.#heard.get(node) ?? {};
+      return checksum !== this.#checksum && this.#looks - look < RESTART_LOOKS_MAX;
+    });
+  }
+
+  /** One that the list names no more and that does not answer: with it the shard would not outlive the next restart. */
+  #hasLostVoter({ log }: ShardUnit): boolean {
+    return log.status.followers.some(({ id, isActive }) => !isActive && !this.#others.includes(id));
   }
 
   #placesOf(shard: number): Places {
