@@ -4,15 +4,15 @@ import { VirtualTime } from '../core/testing/virtual-time.ts';
 import { watchCutOff } from './cut-off.ts';
 
 describe('a gateway that reaches no leader', () => {
-  it('sends people away after three seconds and then rarely, and nobody for a short while', async () => {
+  it('drains for a moment after three seconds and then rarely, and not at all in a short break', async () => {
     const time = new VirtualTime();
     const said: string[] = [];
     let isCutOff = false;
     watchCutOff({
       timers: time,
       isCutOff: () => isCutOff,
-      sendAway: () => said.push('away'),
-      back: () => said.push('back'),
+      drain: () => said.push('drain'),
+      undrain: () => said.push('undrain'),
     });
     const after = async (seconds: number, isSo: boolean): Promise<string> => {
       isCutOff = isSo;
@@ -21,9 +21,11 @@ describe('a gateway that reaches no leader', () => {
     };
     assert.equal(await after(2, true), '');
     assert.equal(await after(60, false), '');
-    assert.equal(await after(3, true), 'away');
-    assert.equal(await after(29, true), '');
-    assert.equal(await after(1, true), 'away');
-    assert.equal(await after(60, false), 'back');
+    assert.equal(await after(3, true), 'drain');
+    assert.equal(await after(4, true), 'undrain');
+    assert.equal(await after(25, true), '');
+    assert.equal(await after(1, true), 'drain');
+    assert.equal(await after(1, false), 'undrain');
+    assert.equal(await after(60, false), '');
   });
 });

@@ -1,15 +1,15 @@
 /**
  * Sends people to other nodes while this one reaches no leader. It cannot know whether it is cut off or most nodes are
- * away, so whoever comes back is taken, hears SHARD_UNAVAILABLE, and is told to move again only much later.
+ * away, so it drains only for a moment: a client that is refused tries another gateway, and one that finds none comes
+ * back and hears SHARD_UNAVAILABLE.
  */
 import type { Timer, Timers } from '../core/clock.ts';
 
 interface CutOffParts {
   readonly timers: Timers;
   readonly isCutOff: () => boolean;
-  readonly sendAway: () => void;
-  /** There are leaders again: whoever was not told yet stays. */
-  readonly back: () => void;
+  readonly drain: (withinMs: number) => void;
+  readonly undrain: () => void;
 }
 
 /** What /readyz says. */
@@ -17,17 +17,21 @@ export const CUT_OFF = 'no shard has a leader here: this node is cut off, or mos
 
 const LOOK_MS = 1000;
 /** By then a proxy that asks /readyz every second brings nobody back here. */
-const FIRST_AFTER_LOOKS = 3;
+const DRAIN_AT_LOOK = 3;
+const UNDRAIN_AT_LOOK = 7;
 const AGAIN_AFTER_LOOKS = 30;
+/** The last one that is told has time to be refused once. */
+const TOLD_WITHIN_MS = 2000;
 
-export function watchCutOff({ timers, isCutOff, sendAway, back }: CutOffParts): Timer {
+export function watchCutOff({ timers, isCutOff, drain, undrain }: CutOffParts): Timer {
   let looks = 0;
+  let isDraining = false;
   return timers.every(LOOK_MS, () => {
-    if (isCutOff()) {
-      if (++looks % AGAIN_AFTER_LOOKS === FIRST_AFTER_LOOKS) sendAway();
-      return;
-    }
-    if (looks >= FIRST_AFTER_LOOKS) back();
-    looks = 0;
+    looks = isCutOff() ? (looks + 1) % AGAIN_AFTER_LOOKS : 0;
+    const shouldDrain = looks >= DRAIN_AT_LOOK && looks < UNDRAIN_AT_LOOK;
+    if (shouldDrain === isDraining) return;
+    isDraining = shouldDrain;
+    if (isDraining) drain(TOLD_WITHIN_MS);
+    else undrain();
   });
 }

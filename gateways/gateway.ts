@@ -203,11 +203,6 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
    */
   drain(withinMs: number = Infinity): number {
     this.#isDraining = true;
-    return this.sendAway(withinMs);
-  }
-
-  /** The same, but new connections are taken. */
-  sendAway(withinMs: number = Infinity): number {
     const nowMs = this.nowMs();
     return spreadMoves([...this.#connections], withinMs, (connection, afterMs) => {
       connection.protocol.drain(afterMs, nowMs);

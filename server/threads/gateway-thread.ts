@@ -347,18 +347,19 @@ class GatewayThread implements GatewayCalls {
 
   #notReady(): readonly string[] {
     if (this.#isDraining) return ['draining'];
-    if (!this.#gateway.isReady) return ['the store cannot be reached'];
-    return this.#gateway.stores.isCutOff ? [CUT_OFF] : [];
+    const { stores, isReady } = this.#gateway;
+    if (stores.isUp && stores.isCutOff) return [CUT_OFF];
+    return isReady ? [] : ['the store cannot be reached'];
   }
 
   #watchCutOff(): Timer {
     return watchCutOff({
       timers: REAL_TIMERS,
       isCutOff: () => this.#gateway.stores.isCutOff,
-      sendAway: () => {
-        if (!this.#isDraining) this.#gateway.sendAway();
+      drain: (withinMs) => {
+        if (!this.#isDraining) this.#gateway.drain(withinMs);
       },
-      back: () => {
+      undrain: () => {
         if (!this.#isDraining) this.#gateway.undrain();
       },
     });
