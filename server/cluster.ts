@@ -21,7 +21,7 @@ import type { SecretWrap } from './key-wrap.ts';
 import { writeWhole } from './whole-file.ts';
 
 export const CLUSTER_FILE = 'cluster.json';
-const RECOVERING_FILE = 'recovering';
+export const RECOVERING_FILE = 'recovering';
 const VERSION = 2;
 const HASH_KEY_BYTES = 32;
 

@@ -15,7 +15,7 @@ import { openKeyFile } from '../storage-engine/key-file.ts';
 import { NodeDisk } from '../storage-engine/node-disk.ts';
 import { LocalWal } from '../storage-engine/wal/local-wal.ts';
 import { WAL_OPTIONS, WalWriter } from '../storage-engine/wal/wal-writer.ts';
-import { CLUSTER_FILE, readCluster, renewCluster } from './cluster.ts';
+import { CLUSTER_FILE, RECOVERING_FILE, readCluster, renewCluster } from './cluster.ts';
 import { brokerNodes, hasRole } from './config.ts';
 import type { Config } from './config-table.ts';
 import { takeDataDirectory } from './data-directory.ts';
@@ -80,7 +80,8 @@ export async function recoverNode(
     checkUsedParts(dataDir);
     const old = readCluster(dataDir, wrap);
     const beginners = beginnersOf(config, old.shards, survivors);
-    const epoch = newEpoch({ old: old.epoch, given, isShared: survivors.length > 0 });
+    const isBegun = existsSync(join(dataDir, RECOVERING_FILE));
+    const epoch = newEpoch({ old: old.epoch, given, isShared: survivors.length > 0, isBegun });
     const directory = join(dataDir, 'store-0');
     const files = storeFiles({ ...config, directory, keyFile, log });
     const { left } = await renewCluster({ dataDir, cluster: { ...old, epoch }, wrap }, (begins) =>
@@ -119,12 +120,15 @@ interface EpochWanted {
   readonly given: number | undefined;
   /** Several nodes have to come to the same one. */
   readonly isShared: boolean;
+  /** The command was interrupted, maybe just before its end. */
+  readonly isBegun: boolean;
 }
 
 /** Epochs follow the clock: the same backup may be restored twice, and devices must not know the epoch already. */
-function newEpoch({ old, given, isShared }: EpochWanted): number {
+function newEpoch({ old, given, isShared, isBegun }: EpochWanted): number {
   const fresh = Math.max(Math.floor(REAL_CLOCK.nowMs() / 1000), old + 1);
   if (given === undefined && !isShared) return fresh;
+  if (given === old && isBegun) return old;
   if (given === old)
     throw new ParleyError(
       'BAD_FIELD',

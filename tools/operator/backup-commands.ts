@@ -189,7 +189,7 @@ export function restoreCommand(): Command {
         say('The database of PARLEY_POSTGRES_URL has accounts already: they stay as they are.');
       if (isPart)
         return say(
-          'This node holds a part of all conversations: restore the others too, then run "parley recover --force --survivors <their numbers>" on each.',
+          'This node holds a part of all conversations: restore the others too, then run "parley recover --force --survivors <their numbers>" on one, and on each with the --epoch that it proposes.',
         );
       say(
         config.clusterNodes.length === 0
