@@ -23,7 +23,7 @@ import { type Failure, failureOf } from './failure.ts';
 import { FormattedText } from './formatted-text.tsx';
 import type { Run } from './items.ts';
 import { QuoteText } from './in-line-text.tsx';
-import { saidOf, textOf } from './row-text.ts';
+import { textOf, useSaid } from './row-text.ts';
 
 export interface PlaceInFeed {
   readonly isActive: boolean;
@@ -64,7 +64,7 @@ export const MessageArticle = memo(function MessageArticle(props: MessageProps):
   const [isFresh] = useState(row.sequence === undefined);
   const label = [
     row.mine ? words.youName : name,
-    saidOf(row, client),
+    useSaid(row, client),
     row.edited && !row.deleted ? words.edited : '',
     isVanishing(row) ? words.vanishes : '',
     time,

@@ -1,6 +1,7 @@
 /** The text of a message, for whatever shows, copies or says it without formatting. */
 import type { Client, MessageRow } from '@parley/sdk';
-import { lineOf } from '../markup/in-line.ts';
+import { useEffect, useState } from 'react';
+import { inLine, lineOf } from '../markup/in-line.ts';
 import { lineOfFiles } from '../media/file-kind.ts';
 import { nameOfUser } from '../text/names.ts';
 import { words } from '../words/words.ts';
@@ -18,4 +19,19 @@ export function saidOf(row: MessageRow, client: Client): string {
   if (row.deleted || !text?.body) return textOf(row);
   const said = lineOf(text, (userId) => nameOfUser(client.people.get(userId).get()));
   return [lineOfFiles(row.content), said].filter((part) => part !== '').join(', ');
+}
+
+/** The same, anew when one of those names comes or changes. */
+export function useSaid(row: MessageRow, client: Client): string {
+  const [, changed] = useState<object>();
+  const text = row.content?.text;
+  useEffect(() => {
+    const ends = (text?.body ? inLine(text) : []).flatMap(({ mentions = 'all' }) =>
+      mentions === 'all' ? [] : [client.people.get(mentions).subscribe(() => changed({}))],
+    );
+    return () => {
+      for (const end of ends) end();
+    };
+  }, [text, client]);
+  return saidOf(row, client);
 }
