@@ -143,14 +143,9 @@ export class SdkDevice {
     all.show(0, 200);
     const { rows, freshness } = all.get();
     all.close();
-    // What was refused stays in the list until its writer gives it up.
-    const failed = new Map<string, number>();
-    for (const { conversation, outcome, reason } of this.said)
-      if (outcome === 'failed' && reason !== 'CANCELED')
-        failed.set(conversation, (failed.get(conversation) ?? 0) + 1);
     return (
       freshness === 'live' &&
-      rows.every(({ id, waiting }) => waiting <= (failed.get(id) ?? 0) && !isBeingMade(client, id))
+      rows.every(({ id, waiting }) => waiting === 0 && !isBeingMade(client, id))
     );
   }
 
