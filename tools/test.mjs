@@ -53,7 +53,7 @@ const SUITES = [
     timeoutMs: 10_000,
     lacks: () => (uwsTrouble === '' ? '' : `WebSockets over uWebSockets.js: ${uwsTrouble}`),
   },
-  { name: 'simulation', files: ['tests/sim/**/*.test.ts'], timeoutMs: 10_000 },
+  { name: 'simulation', files: ['tests/sim/**/*.test.ts'], not: PROOFS, timeoutMs: 10_000 },
   {
     name: 'system',
     files: ['tests/system/{,conformance/}*.sys.test.ts'],
