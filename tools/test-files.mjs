@@ -14,6 +14,7 @@ export const BROWSER_LONG = [
   'tests/browser/carriers.sys.test.ts',
   'tests/browser/cluster.sys.test.ts',
   'tests/browser/console.sys.test.ts',
+  'tests/browser/console-cluster.sys.test.ts',
   'tests/browser/encryption.sys.test.ts',
   'tests/browser/face.sys.test.ts',
   'tests/browser/media.sys.test.ts',

@@ -38,7 +38,9 @@ async function parley(dataDir: string, ...args: string[]): Promise<Ended> {
   return { status: child.exitCode, out, said };
 }
 
-describe('a cluster that gets a node and loses it again', () => {
+describe('a cluster that gets a node and loses it again', function () {
+  // Seven starts one after the other, and shards that move twice.
+  this.timeout(600_000);
   const root = mkdtempSync(join(tmpdir(), 'parley-joining-'));
   const accounts = join(root, 'accounts');
   mkdirSync(accounts);
