@@ -12,9 +12,6 @@ interface CutOffParts {
   readonly undrain: () => void;
 }
 
-/** What /readyz says. */
-export const CUT_OFF = 'no shard has a leader here: this node is cut off, or most nodes are away';
-
 const LOOK_MS = 1000;
 /** By then a proxy that asks /readyz every second brings nobody back here. */
 const DRAIN_AT_LOOK = 3;

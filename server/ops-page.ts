@@ -12,6 +12,9 @@ export interface OpsSources {
   readonly metrics: () => Promise<string>;
 }
 
+/** A reason not to be ready, which the front door and `parley doctor` look for. */
+export const CUT_OFF = 'no shard has a leader here: this node is cut off, or most nodes are away';
+
 const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
 
 export class OpsPages implements HttpService {

@@ -6,8 +6,8 @@ import { get } from 'node:http';
 import { createServer, Socket, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CUT_OFF } from '../../gateways/cut-off.ts';
 import { listenOn } from '../../gateways/listening.ts';
+import { CUT_OFF } from '../ops-page.ts';
 
 export interface FrontDoorOptions {
   readonly host: string;

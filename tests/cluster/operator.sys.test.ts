@@ -13,7 +13,7 @@ import { nodeWebSocket } from '@parley/sdk/node';
 import WebSocket from 'ws';
 import { makeUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
-import { CUT_OFF } from '../../gateways/cut-off.ts';
+import { CUT_OFF } from '../../server/ops-page.ts';
 import { until } from '../system/life-kit.ts';
 import { isWell } from './well.ts';
 

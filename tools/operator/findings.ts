@@ -1,5 +1,4 @@
 /** What is wrong with a cluster, as far as its nodes can tell, and what to do about it. */
-import { CUT_OFF } from '../../gateways/cut-off.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type {
   Cluster,
@@ -9,6 +8,7 @@ import type {
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ListBackupsResponse } from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import { REPLICAS_UNSAID } from '../../server/admin/cluster-view.ts';
+import { CUT_OFF } from '../../server/ops-page.ts';
 import { momentOf, sizeOf } from './output.ts';
 
 export interface Finding {
