@@ -146,7 +146,8 @@ describe('reading in a browser', () => {
     const failure = page.getByText('Older messages did not load.');
     await wheelUpUntil(page, async () => (await failure.count()) > 0);
     await comeOnline(device);
-    await page.locator('.edge').getByRole('button', { name: 'Retry' }).click();
+    // A click of the mouse scrolls first, which at this edge tries again by itself and takes the button away.
+    await page.locator('.edge').getByRole('button', { name: 'Retry' }).dispatchEvent('click');
     await failure.waitFor({ state: 'detached' });
     await wheelUpUntil(page, async () => (await texts(page)).includes('old 0'));
     await closeDevice(device);
