@@ -131,6 +131,7 @@ describe('outages in a browser', () => {
     await openListed(anaPage, boName);
     const before = ana.proxy.calls('/v1/auth/refresh');
     const lives = 3;
+    const beganMs = performance.now();
     for (let i = 1; i <= lives * 4; i++) {
       await anaPage.waitForTimeout(TOKEN_MS / 4);
       await send(boPage, `tick ${i}`);
@@ -138,7 +139,9 @@ describe('outages in a browser', () => {
     await until(anaPage, (rows) => rows.length === lives * 4 + 1);
     const refreshes = ana.proxy.calls('/v1/auth/refresh') - before;
     // The server warns at half of so short a life, so a token lives two to four seconds.
-    assert.ok(refreshes >= lives - 1 && refreshes <= lives * 2 + 1, `${refreshes} refreshes`);
+    // On a busy machine the sends take time too, in which more of them end.
+    const lived = Math.ceil((performance.now() - beganMs) / TOKEN_MS);
+    assert.ok(refreshes >= lives - 1 && refreshes <= lived * 2 + 1, `${refreshes} refreshes`);
     assert.equal(await anaPage.getByLabel('Password').count(), 0);
     assert.equal(ana.proxy.calls('/v1/auth/login'), 0);
   });
