@@ -183,6 +183,13 @@ export class Faults {
     if (node.wallOffsetMs + ms <= JUMPED_MS_MAX) node.jump(ms);
   }
 
+  /** Where no two clocks agree, the leader's counts: if that is an hour behind, messages end an hour late. */
+  alignClocks(): void {
+    const { nodes } = this.#parts.cluster;
+    const latestMs = Math.max(...nodes.map(({ wallOffsetMs }) => wallOffsetMs));
+    for (const node of nodes) node.jump(latestMs - node.wallOffsetMs);
+  }
+
   /** The store's process ends, with the gateways' if they are one. */
   crash(
     how: 'kill' | 'power',

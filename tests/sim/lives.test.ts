@@ -10,4 +10,9 @@ describe('a long life of a cluster', function () {
     const { violations } = await new World(lifeOf({ seed: 100_032, nodes: 3, minutes: 20 })).run();
     assert.deepEqual(violations, [], 'npm run sim -- --nodes 3 --minutes 20 --seed 100032');
   });
+
+  it('ends an expired message once clocks that all differed are put right', async () => {
+    const { violations } = await new World(lifeOf({ seed: 201_649, nodes: 3, minutes: 5 })).run();
+    assert.deepEqual(violations, [], 'npm run sim -- --nodes 3 --minutes 5 --seed 201649');
+  });
 });

@@ -13,7 +13,7 @@ import type { HistoryEvent } from '../checker/history.ts';
 import { Chance } from './chance.ts';
 import { directoriesOf, listedBy } from './evidence.ts';
 import { Faults } from './faults.ts';
-import { readConversation, type TrueConversation } from './final-log.ts';
+import { isAboutToEnd, readConversation, type TrueConversation } from './final-log.ts';
 import { holdReferences } from './held-references.ts';
 import { isBehind, judge } from './judgement.ts';
 import { People } from './people.ts';
@@ -190,6 +190,7 @@ export class World {
       await this.time.runUntil(this.time.nowMs + waitMs);
       const logs = await this.readAll();
       if (!logs.some((log) => isBehind(this, log))) return;
+      if (waitMs === QUIET_MAX_MS && logs.some(isAboutToEnd)) this.faults.alignClocks();
     }
   }
 
