@@ -4,13 +4,13 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
-import { connect } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { connect, type ConnectionOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { freePort } from '../../core/testing/free-port.ts';
+import { until } from '../system/life-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 
 const MANUAL = fileURLToPath(new URL('../../docs/OPERATIONS.md', import.meta.url));
@@ -79,9 +79,9 @@ function exampleOf(proxy: string): string {
 
 /** As a browser on the public address: a sign-up from a page, then a WebSocket that is answered. */
 async function letsPeopleIn(port: number): Promise<void> {
-  await untilListening(port);
   const page = { host: NAME, origin: `https://${NAME}`, 'content-type': 'application/json' };
   const target = { host: '127.0.0.1', port, servername: NAME, rejectUnauthorized: false };
+  await untilShakingHands(target);
   const username = `p${port}`;
   const status = await new Promise((done, fail) => {
     const post = request({ ...target, path: '/signup', method: 'POST', headers: page });
@@ -100,15 +100,13 @@ async function letsPeopleIn(port: number): Promise<void> {
   assert.equal(code, 4500);
 }
 
-async function untilListening(port: number): Promise<void> {
-  for (let i = 0; i < 100; i++) {
-    const socket = connect(port, '127.0.0.1');
-    const isOpen = await new Promise<boolean>((done) => {
-      socket.once('connect', () => done(true)).once('error', () => done(false));
-    });
-    socket.destroy();
-    if (isOpen) return;
-    await sleep(100);
-  }
-  assert.fail('the proxy does not listen');
+/** An open port is not enough: Caddy listens before it has made its certificate. */
+function untilShakingHands(target: ConnectionOptions): Promise<void> {
+  const shakesHands = (): Promise<boolean> => {
+    const socket = connect(target);
+    return new Promise<boolean>((done) => {
+      socket.once('secureConnect', () => done(true)).once('error', () => done(false));
+    }).finally(() => socket.destroy());
+  };
+  return until(shakesHands, 'the proxy to speak TLS', 30_000);
 }
