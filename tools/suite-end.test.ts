@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, describe, it } from 'mocha';
-import { failureOf } from './suite-end.ts';
+import { failureOf, failuresInShort } from './suite-end.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const MOCHA = join(ROOT, 'node_modules/mocha/bin/mocha.js');
@@ -30,6 +30,16 @@ describe('npm test', function () {
     );
     assert.match(report ?? '', /^\n== made-up: ended with 1\n1 failing\n\n {2}1\) /);
     assert.match(report ?? '', /so it is/);
+  });
+
+  it('each failure is also said in one line', () => {
+    const report = ending(
+      "it('one: first', () => { throw new Error('so it is\\nand more'); }); it('two', () => { throw new Error('so too'); });",
+    );
+    assert.deepEqual(failuresInShort(report ?? ''), [
+      'one: first: Error: so it is',
+      'two: Error: so too',
+    ]);
   });
 
   it('of a suite that crashed or was late the report is the end of what it said', () => {

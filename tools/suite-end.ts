@@ -10,6 +10,9 @@ interface SuiteEnd {
 
 const REPORT_CHARS_MAX = 16 * 1024;
 const PASSING = /^ *\d+ passing \(/gm;
+/** A failure in mocha's list: its number and suites, its title up to a colon, its error's first line. */
+const FAILURE = /^ {2}\d+\) ([^]*?):\n\s*(.*)/gm;
+const LINE_CHARS_MAX = 300;
 const FAILING = /^ *\d+ failing$/m;
 
 /** The report of a failed suite; undefined = it passed. */
@@ -19,6 +22,13 @@ export function failureOf({ name, code, signal, said }: SuiteEnd): string | unde
   if (code === 0 && summary !== undefined) return undefined;
   const how = code === 0 ? 'before its summary' : `with ${code ?? signal}`;
   return `\n== ${name}: ended ${how}\n${worthRepeating(said, summary)}\n`;
+}
+
+/** Each failure of a report in one line, for logs of which only the last lines are kept. */
+export function failuresInShort(report: string): string[] {
+  return [...report.matchAll(FAILURE)].map(([, title = '', error = '']) =>
+    `${title.split('\n').at(-1)?.trim()}: ${error}`.slice(0, LINE_CHARS_MAX),
+  );
 }
 
 /** The failures as mocha lists them; of a suite that did not come to that, what it said last. */

@@ -331,7 +331,9 @@ if (unknown.length > 0) {
   process.exit(1);
 }
 setup();
-const { failureOf } = await import(new URL('./suite-end.ts', import.meta.url).href);
+const { failureOf, failuresInShort } = await import(
+  new URL('./suite-end.ts', import.meta.url).href
+);
 const uwsTrouble = await import('uWebSockets.js').then(
   () => '',
   (error) => String(error.message).trim().split('\n').at(-1),
@@ -358,6 +360,7 @@ await each(last);
 for (const report of reports) process.stdout.write(report);
 for (const what of leftOut) process.stdout.write(`\nLEFT OUT: ${what}\n`);
 process.stdout.write(`\n${took.join(', ')}\n`);
+for (const line of reports.flatMap(failuresInShort)) process.stdout.write(`\n${line}`);
 process.stdout.write(
   failed.length === 0 ? '\nAll suites passed.\n' : `\nFAILED: ${failed.join(', ')}\n`,
 );
