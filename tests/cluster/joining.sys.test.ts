@@ -15,7 +15,7 @@ import { until } from '../system/life-kit.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 import { Talk } from './talking.ts';
 import { leadAll } from './cluster-faults.ts';
-import { isWell } from './well.ts';
+import { untilWell } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';
@@ -76,10 +76,6 @@ describe('a cluster that gets a node and loses it again', function () {
 
   const ask = (...args: string[]): Promise<Ended> => parley(nodes[0]?.dataDir ?? '', ...args);
 
-  async function allWell(count: number): Promise<void> {
-    await until(() => isWell(ask, count), `${count} to be well`, LEVEL_MS);
-  }
-
   /** What `node add` and `node remove` ask for. */
   async function restartInTurn(
     setting: string,
@@ -98,7 +94,7 @@ describe('a cluster that gets a node and loses it again', function () {
   it('three become four and three again, and nobody misses a message', async () => {
     const [one, two] = nodes;
     assert.ok(one !== undefined && two !== undefined);
-    await allWell(3);
+    await untilWell(ask, 3);
     talk = await Talk.begin([one.url, two.url]);
     talk.write(100);
 
@@ -122,7 +118,7 @@ describe('a cluster that gets a node and loses it again', function () {
     assert.match((await parley(elsewhere, 'join', code)).said, /the code was used already/);
 
     await Promise.all([added.start({}, LEVEL_MS), restartInTurn(longer)]);
-    await allWell(4);
+    await untilWell(ask, 4);
     const { state, shardsHeld } = (
       JSON.parse((await ask('node', 'list', '--json')).out) as {
         readonly shardsHeld: number;
@@ -146,9 +142,9 @@ describe('a cluster that gets a node and loses it again', function () {
     await restartInTurn(shorter, (down) =>
       leadAll([...nodes, added].filter((node) => node !== down)),
     );
-    await allWell(3);
+    await untilWell(ask, 3);
     assert.equal(await added.stop(), 0);
-    await allWell(3);
+    await untilWell(ask, 3);
 
     await talk.end();
     const [ana, bob] = talk.sides;

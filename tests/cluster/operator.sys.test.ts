@@ -15,7 +15,7 @@ import { makeUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { CUT_OFF } from '../../server/ops-page.ts';
 import { until } from '../system/life-kit.ts';
-import { isWell } from './well.ts';
+import { findingsOf, untilWell } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 /** A node starts in seconds, on a busy machine in many. */
@@ -100,7 +100,7 @@ describe('the operator’s commands in a cluster', () => {
   };
 
   it('`status` and `doctor` know all nodes', async () => {
-    await until(() => isWell(parley, 3), 'all to be well');
+    await untilWell(parley, 3);
     const { out } = await parley('status');
     assert.match(out, /\nNODE .*STATE\n1 .* serves\n2 .* serves\n3 .* serves\n$/);
   });
@@ -130,14 +130,18 @@ describe('the operator’s commands in a cluster', () => {
     assert.ok(!renewed());
     await certify();
     await until(renewed, 'links to be made anew', LEVEL_MS);
-    await until(() => isWell(parley, 3), 'all to be well');
+    await untilWell(parley, 3);
   });
 
   it('a drained node leads nothing and takes nobody, until undrained', async () => {
     assert.equal((await parley('node', 'drain', '2')).status, 0);
     assert.equal(await ready(2), 503);
-    await until(async () => (await nodes())[1]?.shardsLed === 0, 'node 2 to lead nothing');
-    assert.match((await parley('doctor')).out, /^node 2 is drained\. What to do: .*undrain 2\.\n$/);
+    await until(
+      async () => (await nodes())[1]?.shardsLed === 0,
+      'node 2 to lead nothing',
+      LEVEL_MS,
+    );
+    assert.match(await findingsOf(parley), /^node 2 is drained: .*undrain 2$/);
     assert.match((await parley('node', 'drain', '2')).said, /drained already/);
     const refused = await parley('shard', 'transfer', '0', '2');
     assert.deepEqual([refused.status, refused.out], [1, '']);
@@ -151,6 +155,7 @@ describe('the operator’s commands in a cluster', () => {
       await until(
         async () => (await parley('shard', 'transfer', '5', `${to}`)).status === 0,
         'the shard to move',
+        LEVEL_MS,
       );
       const { out } = await parley('shard', 'list');
       assert.match(out, new RegExp(`\\n5 +node ${to} `));
@@ -183,7 +188,7 @@ describe('the operator’s commands in a cluster', () => {
       socket.terminate();
     }
     await until(async () => (await ready(own.id)) === 200, 'it to be ready', LEVEL_MS);
-    await until(() => isWell(parley, 3), 'all to be well', LEVEL_MS);
+    await untilWell(parley, 3);
   });
 
   it('a node that went is named with what to do', async () => {
@@ -203,7 +208,7 @@ describe('the operator’s commands in a cluster', () => {
     await cluster.kill(node);
     cpSync(its, `${its}-backup`, { recursive: true });
     const again = await cluster.servesAgain(node);
-    await until(() => isWell(parley, 3), 'all to be well', LEVEL_MS);
+    await untilWell(parley, 3);
     await cluster.kill(again);
     cluster.loseDisk(again);
     renameSync(`${its}-backup`, its);
@@ -212,6 +217,6 @@ describe('the operator’s commands in a cluster', () => {
     await until(async () => why.test((await parley('doctor')).out), 'doctor to name it', LEVEL_MS);
     process.kill(pidIn(its), 'SIGKILL');
     cluster.loseDisk(again);
-    await until(() => isWell(parley, 3), 'all to be well again', LEVEL_MS);
+    await untilWell(parley, 3);
   });
 });

@@ -92,8 +92,11 @@ describe('a cluster that is recovered', function () {
       /has begun epoch \d+ already/,
     );
     await started(first, second, third);
-    const holdsAll = async (): Promise<boolean> =>
-      (await metricOf(first.url, 'parley_store_shards_lacking')) === 0;
+    // A shard of another survivor is not lacking here before its leader has taken this node in.
+    const holdsAll = async (): Promise<boolean> => {
+      const { out } = await new BackupKit(first).run(['node', 'list', '--json']);
+      return (JSON.parse(out) as { shardsHeld: number }[])[0]?.shardsHeld === SHARDS;
+    };
     await until(holdsAll, 'the first to get the shards of the others', WAIT_MS);
   });
 

@@ -13,12 +13,11 @@ import { until } from '../system/life-kit.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { NodesApart } from './nodes-apart.ts';
 import { Talk } from './talking.ts';
+import { untilWell } from './well.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 const QUIET = '--disable-warning=ExperimentalWarning';
 const REFUSED_MS_MAX = 2000;
-/** Elections take seconds, on a busy machine many. */
-const LEVEL_MS = 90_000;
 
 interface Shard {
   readonly shard: number;
@@ -67,7 +66,7 @@ describe('nodes with one role each', () => {
 
   it('conversations lie on brokers alone, and every node knows who does what', async () => {
     const [broker, east] = parts();
-    await until(async () => (await parley(east, 'doctor')).status === 0, 'all well', LEVEL_MS);
+    await untilWell((...args) => parley(east, ...args), 5);
     const shards = JSON.parse((await parley(east, 'shard', 'list', '--json')).out) as Shard[];
     const holders = shards.flatMap(({ leader, followers }) => [
       leader,

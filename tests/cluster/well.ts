@@ -1,9 +1,31 @@
-/** Whether `parley doctor` finds nothing wrong, but for the disk, which other programs of a test's machine use too. */
+/** What `parley doctor` finds wrong, but for the disk, which other programs of a test's machine use too. */
+import type { Finding } from '../../tools/operator/findings.ts';
+import { until } from '../system/life-kit.ts';
+
 type Ask = (...args: string[]) => Promise<{ readonly out: string }>;
 
-export async function isWell(ask: Ask, nodes: number): Promise<boolean> {
-  const findings = JSON.parse((await ask('doctor', '--json')).out) as { readonly what: string }[];
-  if (findings.some(({ what }) => !what.startsWith('has a slow disk'))) return false;
-  const listed = JSON.parse((await ask('node', 'list', '--json')).out) as unknown[];
-  return listed.length === nodes;
+/** Starts, elections and state take seconds, on a busy machine many. */
+const WELL_MS = 180_000;
+
+/** A line each. */
+export async function findingsOf(ask: Ask): Promise<string> {
+  return (JSON.parse((await ask('doctor', '--json')).out) as readonly Finding[])
+    .filter(({ what }) => !what.startsWith('has a slow disk'))
+    .map(({ node, what, advice }) => `node ${node} ${what}: ${advice}`)
+    .join('\n');
+}
+
+/** Until there are so many nodes and nothing is wrong with them. */
+export async function untilWell(ask: Ask, nodes: number): Promise<void> {
+  let wrong = '';
+  const isWell = async (): Promise<boolean> => {
+    wrong = await findingsOf(ask);
+    if (wrong !== '') return false;
+    const { length } = JSON.parse((await ask('node', 'list', '--json')).out) as unknown[];
+    wrong = `there are ${length} nodes`;
+    return length === nodes;
+  };
+  await until(isWell, `${nodes} nodes to be well`, WELL_MS).catch((error: unknown) => {
+    throw new TypeError(`${String(error)}: ${wrong}`);
+  });
 }
