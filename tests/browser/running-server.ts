@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { freePort } from '../../core/testing/free-port.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const MAIN = join(ROOT, 'server/main.ts');
@@ -41,7 +42,7 @@ export class RunningServer {
   }
 
   async start(): Promise<void> {
-    const port = this.#url === '' ? '0' : new URL(this.#url).port;
+    const port = this.#url === '' ? String(await freePort()) : new URL(this.#url).port;
     const child = spawn(process.execPath, [MAIN], {
       cwd: this.#folder,
       env: {

@@ -1,13 +1,12 @@
 /** Ways in beside a user name and a password, with a real provider and a real mail server. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type Auth, createAuth } from '@parley/sdk/auth';
 import { after, before, describe, it } from 'mocha';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { freePort } from '../../core/testing/free-port.ts';
 import { until } from '../system/life-kit.ts';
 import { call, type Caller, logIn } from './api.ts';
 import { openBrowser } from './browser.ts';
@@ -388,14 +387,4 @@ async function addAuthenticator(page: Page): Promise<void> {
 async function userIdAt(page: Page): Promise<string> {
   const session = await page.evaluate(() => localStorage.getItem('parley.session') ?? '');
   return (JSON.parse(session) as { readonly userId: string }).userId;
-}
-
-/** The server's links name its port before it has one. */
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }

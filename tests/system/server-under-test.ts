@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { readyUrl } from '../../bench/server-process.ts';
+import { freePort } from '../../core/testing/free-port.ts';
 
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 
@@ -26,6 +27,7 @@ export class ServerUnderTest {
   /** What the next start runs: a test of upgrades puts another version here. */
   command: readonly string[];
   #child: ChildProcess | undefined;
+  #firstPort = '0';
   #log = '';
   #readyLine = '';
   url = '';
@@ -52,7 +54,7 @@ export class ServerUnderTest {
   /** The PARLEY_ variables of a start. Ports are free ones, except that a restart keeps the first. */
   get settings(): Readonly<Record<string, string>> {
     return {
-      PARLEY_HTTP_PORT: this.url === '' ? '0' : new URL(this.url).port,
+      PARLEY_HTTP_PORT: this.url === '' ? this.#firstPort : new URL(this.url).port,
       PARLEY_WS_PORT: '0',
       PARLEY_GRPC_PORT: '0',
       PARLEY_DATA_DIR: this.dataDir,
@@ -66,6 +68,7 @@ export class ServerUnderTest {
 
   /** Starts it and waits for the ready line. */
   async start(more: Readonly<Record<string, string>> = {}, deadlineMs?: number): Promise<void> {
+    if (this.url === '') this.#firstPort = String(await freePort());
     const child = this.spawn(more);
     try {
       this.url = new URL(await readyUrl(child, deadlineMs)).origin;
