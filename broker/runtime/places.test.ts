@@ -108,7 +108,46 @@ function isPlaced(cluster: TestCluster, count: number): boolean {
   });
 }
 
-describe('five stores', () => {
+/** With a list of so many nodes. */
+async function restart(cluster: TestCluster, replica: number, replicas: number): Promise<void> {
+  await giveList(cluster, replica, replicas);
+  await cluster.revive(replica);
+}
+
+async function giveList(cluster: TestCluster, replica: number, replicas: number): Promise<void> {
+  const { options } = cluster.node(replica);
+  assert.ok(options.cluster !== undefined);
+  options.cluster.replicas = replicas;
+  await cluster.node(replica).renew();
+}
+
+/** Three that have become four, but for the list of the third. */
+async function allButThirdKnowFourth(): Promise<TestCluster> {
+  const cluster = new TestCluster(4, { limits: LIMITS });
+  cluster.away.add(4);
+  for (const replica of [1, 2, 3]) await giveList(cluster, replica, 3);
+  await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
+  await sayAll(cluster, 1);
+  for (const replica of [4, 1, 2]) {
+    await giveList(cluster, replica, 4);
+    if (replica === 4) cluster.node(replica).wipe();
+    await cluster.revive(replica);
+    await cluster.advance(30_000);
+  }
+  return cluster;
+}
+
+/** How many of the shards that these stores lead have the fourth as a member. */
+function withFourth(cluster: TestCluster, ...leaders: readonly number[]): number {
+  return leaders
+    .flatMap((replica) => cluster.node(replica).store.units)
+    .filter(({ shard, log }) => shard.isLeading && log.hasMember(4 as ReplicaId)).length;
+}
+
+describe('five stores', function () {
+  // Minutes of virtual time take seconds.
+  this.timeout(60_000);
+
   it('hold three replicas of each shard, and go on without any one of them', async () => {
     const cluster = await TestCluster.started(5, { limits: LIMITS });
     await sayAll(cluster, 1);
@@ -164,30 +203,31 @@ describe('five stores', () => {
   });
 
   it('change no members before the last of them has the new list', async () => {
-    const cluster = new TestCluster(4, { limits: LIMITS });
-    cluster.away.add(4);
-    const restart = async (replica: number, replicas: number): Promise<void> => {
-      const { options } = cluster.node(replica);
-      assert.ok(options.cluster !== undefined);
-      options.cluster.replicas = replicas;
-      await cluster.node(replica).renew();
-      if (replica === 4) cluster.node(replica).wipe();
-    };
-    for (const replica of [1, 2, 3]) await restart(replica, 3);
-    await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
-    await sayAll(cluster, 1);
-    for (const replica of [4, 1, 2]) {
-      await restart(replica, 4);
-      await cluster.revive(replica);
-      await cluster.advance(30_000);
-    }
-    for (const replica of [1, 2, 3])
-      assert.ok(
-        cluster.node(replica).store.units.every(({ log }) => !log.hasMember(4 as ReplicaId)),
-      );
-    await restart(3, 4);
-    await cluster.revive(3);
+    const cluster = await allButThirdKnowFourth();
+    assert.equal(withFourth(cluster, 1, 2, 3), 0);
+    await restart(cluster, 3, 4);
     await cluster.until(() => isPlaced(cluster, 4), SETTLED_MS);
+    await sayAll(cluster, 2);
+  });
+
+  it('wait five minutes for one that went down with the old list', async () => {
+    const cluster = await allButThirdKnowFourth();
+    cluster.kill(3);
+    await cluster.advance(290_000);
+    assert.equal(withFourth(cluster, 1, 2), 0);
+    await cluster.until(() => withFourth(cluster, 1, 2) > 0, SETTLED_MS);
+    await sayAll(cluster, 2);
+  });
+
+  it('give up a voter that is off the list and silent, though the lists still differ', async () => {
+    const cluster = await TestCluster.started(4, { limits: LIMITS });
+    await sayAll(cluster, 1);
+    await restart(cluster, 1, 3);
+    await cluster.advance(30_000);
+    assert.ok(withFourth(cluster, 1) > 0, 'while it answers it stays');
+    cluster.kill(4);
+    await cluster.until(() => withFourth(cluster, 1) === 0, SETTLED_MS);
+    assert.ok(cluster.leaders().includes(1));
     await sayAll(cluster, 2);
   });
 
