@@ -69,7 +69,14 @@ function pagesOf(ask: Ask, known: Known): Readonly<Record<string, () => Promise<
   const { user, username, conversationId, message } = known;
   const all = (...asked: Promise<unknown>[]): Promise<unknown> => Promise.all(asked);
   return {
-    overview: () => all(ask('GetStatus'), ask('ListReports', { limit })),
+    overview: () =>
+      all(
+        ask('GetStatus'),
+        ask('GetCluster'),
+        ask('ListTroubles'),
+        ask('ListBackups'),
+        ask('ListReports', { limit }),
+      ),
     people: () => ask('ListUsers', { limit }),
     peopleDisabled: () => ask('ListUsers', { limit, disabledOnly: true }),
     peopleAllFound: () => ask('ListUsers', { limit, search: 'pers' }),
