@@ -45,7 +45,7 @@ function pairLoads(
       users[pair * 2 + 1] as Account,
     ]);
     const senders = mine.map((pair, i) => ({ user: i * 2, targets: targetsOf(pair * 2) }));
-    return { ...sendLoad(options, server), users: online, senders };
+    return { ...sendLoad(options, server), users: online, senders, readsBack: options.nodes > 1 };
   });
 }
 
