@@ -160,13 +160,14 @@ describe('privacy', function () {
       'messages go',
     );
     await until(async () => (await indexed()).length === 0, 'nothing of the notes is indexed');
-    await until(
-      async () => (await say(bob, direct, 'still there?'))['reason'] === 'CONVERSATION_CLOSED',
-      'the direct closes',
-    );
-    // What was asked before it closed stays.
-    const texts = (await textsIn(bob, direct)).filter((text) => text !== 'still there?');
-    assert.deepEqual(texts, ['deleted', 'hi ana']);
+    const taken: string[] = [];
+    const isClosed = async (): Promise<boolean> => {
+      const { reason } = await say(bob, direct, 'still there?');
+      if (reason === undefined) taken.push('still there?');
+      return reason === 'CONVERSATION_CLOSED';
+    };
+    await until(isClosed, 'the direct closes');
+    assert.deepEqual(await textsIn(bob, direct), ['deleted', 'hi ana', ...taken]);
     const { members } = await call(`GET /v1/conversations/${crew}/members`, bob);
     const roles = (members as Json[]).map(({ userId, role }) => [userId, role]);
     assert.deepEqual(new Map(roles as [string, string][]).get(bob.userId), 'owner');
