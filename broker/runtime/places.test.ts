@@ -167,24 +167,18 @@ describe('five stores', function () {
   it('come of three by one after the other, which takes over its part while people write', async () => {
     const cluster = new TestCluster(5, { limits: LIMITS });
     cluster.away.add(4).add(5);
-    const configure = async (replica: number, replicas: number): Promise<void> => {
-      const { options } = cluster.node(replica);
-      assert.ok(options.cluster !== undefined);
-      options.cluster.replicas = replicas;
-      if (replica < replicas || replicas === 3) await cluster.node(replica).renew();
-    };
-    for (const replica of [1, 2, 3]) await configure(replica, 3);
+    for (const replica of [1, 2, 3]) await giveList(cluster, replica, 3);
     await Promise.all([1, 2, 3].map((replica) => cluster.revive(replica)));
     await sayAll(cluster, 1);
 
     let number = 1;
     for (const count of [4, 5]) {
       for (let replica = 1; replica < count; replica++) {
-        await configure(replica, count);
+        await giveList(cluster, replica, count);
         await cluster.revive(replica);
         await cluster.advance(1000);
       }
-      await configure(count, count);
+      await giveList(cluster, count, count);
       cluster.node(count).wipe();
       await cluster.revive(count);
       await sayAll(cluster, ++number);
@@ -204,7 +198,10 @@ describe('five stores', function () {
 
   it('change no members before the last of them has the new list', async () => {
     const cluster = await allButThirdKnowFourth();
-    assert.equal(withFourth(cluster, 1, 2, 3), 0);
+    for (const replica of [1, 2, 3])
+      assert.ok(
+        cluster.node(replica).store.units.every(({ log }) => !log.hasMember(4 as ReplicaId)),
+      );
     await restart(cluster, 3, 4);
     await cluster.until(() => isPlaced(cluster, 4), SETTLED_MS);
     await sayAll(cluster, 2);
