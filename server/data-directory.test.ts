@@ -13,6 +13,7 @@ import fs, {
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { after, describe, it } from 'mocha';
 import { takeDataDirectory } from './data-directory.ts';
 import { processState } from './process-state.ts';
@@ -97,8 +98,10 @@ describe('the data directory', () => {
     const lock = JSON.stringify({ pid, startedAt });
     writeFileSync(join(path, 'lock'), lock);
     assert.throws(() => takeDataDirectory(path), new RegExp(`in use by process ${pid}`));
+    // Until then it is a shell, which does wait for a child that ends.
+    while (readFileSync(`/proc/${parent.pid}/comm`, 'utf8') !== 'sleep\n') await sleep(1);
     process.kill(pid, 'SIGKILL');
-    while (processState(pid)?.isDead !== true) await new Promise(setImmediate);
+    while (processState(pid)?.isDead === false) await sleep(1);
     const taken = takeDataDirectory(path);
     assert.equal(processState(pid)?.startedAt, startedAt, 'it still has its number');
     taken.release();
