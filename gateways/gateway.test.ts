@@ -223,7 +223,7 @@ describe('gateway', () => {
     running = runGateway({ pingIntervalMs: 50, pingTimeoutMs: 50 });
     const ann = running.identity.person('ann');
     const socket = await connect(ann);
-    await new Promise((resolve) => setTimeout(resolve, 450));
+    while (socket.code === 0) await new Promise((resolve) => setTimeout(resolve, 10));
     assert.equal(socket.code, 4003);
     assert.equal(running.gateway.connectionCount, 0);
     assert.ok(!(await isRouted(ann)));
@@ -364,9 +364,9 @@ describe('gateway', () => {
   });
 
   it('a device that stops reading while pages wait for it is ended, pings or not; a slow one is not', async () => {
-    let aheadMs = 0;
-    const monotonicMs = (): number => performance.now() + aheadMs;
-    const clock = { nowMs: () => Date.now(), monotonicMs };
+    // It stands between the steps: real time would count towards the deadline too.
+    let monotonicMs = performance.now();
+    const clock = { nowMs: () => Date.now(), monotonicMs: () => monotonicMs };
     const soft = 32 * 1024;
     running = runGateway({ socketBufferSoftBytes: soft, pingTimeoutMs: 600_000 }, clock);
     const { gateway, identity } = running;
@@ -385,7 +385,7 @@ describe('gateway', () => {
     }
     await until(() => begun.length > 16 && gateway.runner.runningCount === 0);
     const passing = async (ms: number): Promise<void> => {
-      aheadMs += ms;
+      monotonicMs += ms;
       // The wheel turns each 100 ms.
       await new Promise((resolve) => setTimeout(resolve, 250));
       stalled.tell({ ping: {} });

@@ -29,6 +29,9 @@ describe('long-polling', () => {
     const [ann, bob] = (await house.people(2)) as [Person, Person];
     const connectionId = await open(bob);
     await house.direct(ann, bob, 'hi');
+    // The row reaches its reader a turn after the sender has the answer.
+    while (!(await poll(bob, { connectionId, waitMs: 1000 })).text.includes('"hi"'))
+      await new Promise((resolve) => setTimeout(resolve, 5));
     const first = framesOf(await poll(bob, { connectionId, waitMs: 1000 }));
     assert.ok(first.last > 0);
     assert.equal(first.last, first.frames.length);
@@ -133,7 +136,8 @@ describe('long-polling', () => {
     const silent = await open(ann);
     const connectionId = await open(bob);
     let after = 0;
-    for (const began = Date.now(); Date.now() - began < 600; )
+    // Ping and timeout take a turn of the wheel each, however late those come.
+    for (const began = Date.now(); Date.now() - began < 600 || gateway.connectionCount > 1; )
       ({ last: after } = framesOf(await poll(bob, { connectionId, after, waitMs: 100 })));
     assert.equal(gateway.connectionCount, 1);
     const { frames, last } = framesOf(await poll(ann, { connectionId: silent }));

@@ -181,12 +181,20 @@ describe('REST: HTTP as others speak it', () => {
   it('a request that is broken off is CANCELED, not a fault of the server', async () => {
     await house.open();
     const socket = connect(Number(new URL(house.url).port), '127.0.0.1');
+    const answer = house.edge.answer.bind(house.edge);
+    // It is broken off once the server has begun with it.
+    const answered = new Promise((done) => {
+      house.edge.answer = (request) => {
+        const response = answer(request);
+        socket.destroy();
+        done(response);
+        return response;
+      };
+    });
     socket.write(
       'POST /v1/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{"username"',
     );
-    await new Promise((resolve) => setTimeout(resolve, 30));
-    socket.destroy();
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await answered;
     const statuses = house.edge.metrics().map(({ labels }) => labels?.['status']);
     assert.deepEqual(statuses, ['499']);
   });

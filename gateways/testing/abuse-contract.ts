@@ -71,7 +71,9 @@ export function abuses(house: CarrierHouse): void {
       client.close();
     }
     assert.notEqual((await calm.ask({ ping: {} })).pong, undefined);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    // The ends of the others come over sockets of their own.
+    do await new Promise((resolve) => setTimeout(resolve, 50));
+    while (house.running.gateway.connectionCount > 1);
     assert.equal(house.running.gateway.connectionCount, 1);
   });
 }

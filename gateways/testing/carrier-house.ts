@@ -1,4 +1,5 @@
 /** For tests: a gateway that is reached over a real carrier. */
+import type { Clock } from '../../core/clock.ts';
 import type { ConnectionLimits } from '../protocol/limits.ts';
 import { runGateway, type RunningGateway } from './running-gateway.ts';
 import type { ClientSocket } from './request-socket.ts';
@@ -30,8 +31,8 @@ export class CarrierHouse {
     this.format = format;
   }
 
-  async open(limits: Partial<ConnectionLimits> = {}): Promise<void> {
-    this.running = runGateway(limits);
+  async open(limits: Partial<ConnectionLimits> = {}, clock?: Clock): Promise<void> {
+    this.running = runGateway(limits, clock);
     const carrier = await this.#start(this.running);
     this.port = carrier.port;
     this.url = `ws://127.0.0.1:${carrier.port}/v1/ws`;

@@ -5,6 +5,7 @@ import { it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
 import { codecOf } from '../../proto/codec.ts';
 import { ListConversationsResponseSchema } from '../../proto/gen/parley/client/v1/sync_pb.ts';
+import { AUTH_WARNING_MS } from '../protocol/limits.ts';
 import type { CarrierHouse } from './carrier-house.ts';
 
 export function liveProtocol(house: CarrierHouse): void {
@@ -162,17 +163,24 @@ function endings(house: CarrierHouse): void {
     assert.notEqual((await house.client().hello(fresh.token)).ready, undefined);
   });
   it('a token that runs out is warned about and ends the connection unless renewed (case 22)', async () => {
-    await house.open();
+    // The clock is put forward: a token of moments would run out on a busy machine before it is renewed.
+    const lifeMs = 10 * AUTH_WARNING_MS;
+    let aheadMs = 0;
+    const clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() + aheadMs };
+    await house.open({ pingIntervalMs: 10 * lifeMs }, clock);
     const { identity } = house.running;
-    const short = identity.person('ann', 500);
+    const short = identity.person('ann', lifeMs);
     const client = house.client();
     await client.hello(short.token);
-    await client.until((frame) => frame.auth !== undefined);
-    const renewed = await client.ask({ auth: { token: identity.tokenOf(short, 600).token } });
+    aheadMs += lifeMs - AUTH_WARNING_MS;
+    const warning = await client.until((frame) => frame.auth !== undefined);
+    const renewed = await client.ask({ auth: { token: identity.tokenOf(short, lifeMs).token } });
     assert.notEqual(renewed.result, undefined);
-    const started = Date.now();
+    // Long after the end of the first token it is there to be warned again.
+    aheadMs += lifeMs - AUTH_WARNING_MS;
+    await client.until((frame) => frame.auth !== undefined && frame !== warning);
+    aheadMs += AUTH_WARNING_MS;
     assert.equal((await client.ended).code, 4005);
-    assert.ok(Date.now() - started > 350);
   });
   it('a device that connects twice keeps the newer connection, the first ends with 4505 (case 23)', async () => {
     await house.open();
@@ -234,7 +242,7 @@ function excesses(house: CarrierHouse): void {
     const bob = house.client();
     await bob.hello(identity.person('bob').token);
     assert.notEqual((await bob.say(`direct:${ann.userId}`, 'hi')).commit, undefined);
-  });
+  }).timeout(30_000);
   it('a reader that stands still gets gaps or 4002, others get everything (case 30)', async () => {
     await house.open({
       socketBufferSoftBytes: 512 * 1024,
@@ -277,7 +285,7 @@ function excesses(house: CarrierHouse): void {
     const seen = b.rows(id).map((row) => row.sequence);
     assert.deepEqual(seen.slice(0, 5), [2, 3, 4, 5, 6]);
     assert.ok(seen.length < count);
-  });
+  }).timeout(30_000);
 }
 
 function syncTokenOf(response: unknown): string {

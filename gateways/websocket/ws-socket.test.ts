@@ -110,7 +110,8 @@ describe('WebSocket over ws', () => {
   });
 
   it('pongs for a peer that reads none do not pile up, and one that reads gets its own', async () => {
-    const { gateway, addresses } = runGateway();
+    // The peer never says hello, and may take as long as the test.
+    const { gateway, addresses } = runGateway({ helloTimeoutMs: 20_000 });
     const { port, streams, stop } = await listen(gateway, addresses);
     const peer = connect(port, '127.0.0.1');
     peer.on('error', () => undefined);
