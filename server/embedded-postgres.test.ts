@@ -301,8 +301,13 @@ describe('embedded PostgreSQL', function () {
     const clusterDir = join(dataDir, 'postgres');
     const pidFile = join(clusterDir, 'postmaster.pid');
     writeFileSync(pidFile, `${NOBODY}\n/elsewhere\n1\n5432\n`);
+    // The start waits a second for the socket: by its clock that comes after 200 ms, however long the sleep takes.
+    const now = performance.now.bind(performance);
+    const boundMs = now() + 200;
+    performance.now = () => Math.min(now(), boundMs);
     const starting = failure(start(dataDir, { othersWaitMs: 200 }));
     await sleep(200);
+    Reflect.deleteProperty(performance, 'now');
     const other = createServer().listen(join(clusterDir, '.s.PGSQL.5432'));
     writeFileSync(pidFile, `${NOBODY}\n/elsewhere\n1\n5432\n.\n\n\nstarting\n`);
     assert.match((await starting).message, /another container runs a PostgreSQL/);

@@ -106,6 +106,8 @@ export function suite(name: string, givenBack: number, make: () => Promise<LinkP
         );
         for (let i = 0; i < 20; i++) pair.a.send(filled(SLAB_BYTES));
       });
+      while (back.length < givenBack) await new Promise(setImmediate);
+      // Time for any that would come beyond those.
       await new Promise((done) => setTimeout(done, 20));
       assert.ok(back.every((slab) => slab.isEmpty && slab.buffer.byteLength === SLAB_BYTES));
       assert.equal(again.length, 0);

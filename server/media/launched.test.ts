@@ -5,13 +5,16 @@ import { join } from 'node:path';
 import { describe, it } from 'mocha';
 import { linesOf } from './launched.ts';
 
-/** Says what its priority is, once it is as low as it gets or a second has passed. */
+/** On a busy machine the lowest priority gets a hundredth of a core, or less. */
+const LOWEST_MS_MAX = 120_000;
+
+/** Says what its priority is, once it is as low as it gets or ten seconds have passed. */
 const PROGRAM = `
 import { existsSync, readFileSync } from 'node:fs';
 import { getPriority } from 'node:os';
 const session = '/proc/self/autogroup';
 const read = () => (existsSync(session) ? readFileSync(session, 'utf8').trim() : 'nice 19');
-for (let i = 0; i < 50 && !(getPriority() === 19 && read().endsWith('nice 19')); i++)
+for (let i = 0; i < 500 && !(getPriority() === 19 && read().endsWith('nice 19')); i++)
   await new Promise((done) => setTimeout(done, 20));
 console.log(getPriority());
 console.log(read());
@@ -31,7 +34,8 @@ describe('a process that looks at files of strangers', () => {
     try {
       const path = join(directory, 'program.mjs');
       writeFileSync(path, SIGNALLING);
-      assert.deepEqual(await linesOf({ path, input: '', msMax: 10_000 }), ['done']);
+      const priority = constants.priority.PRIORITY_NORMAL;
+      assert.deepEqual(await linesOf({ path, input: '', msMax: 10_000, priority }), ['done']);
     } finally {
       rmSync(directory, { recursive: true });
     }
@@ -42,11 +46,11 @@ describe('a process that looks at files of strangers', () => {
     try {
       const path = join(directory, 'program.mjs');
       writeFileSync(path, PROGRAM);
-      const lines = await linesOf({ path, input: '', msMax: 10_000 });
+      const lines = await linesOf({ path, input: '', msMax: LOWEST_MS_MAX });
       assert.equal(lines[0], String(constants.priority.PRIORITY_LOW));
       assert.match(lines[1] ?? '', /nice 19$/);
     } finally {
       rmSync(directory, { recursive: true });
     }
-  });
+  }).timeout(LOWEST_MS_MAX);
 });
