@@ -73,6 +73,7 @@ export const CLUSTER_LONG = [
   'tests/cluster/push.sys.test.ts',
   'tests/cluster/recovery.sys.test.ts',
   'tests/cluster/roles.sys.test.ts',
+  'tests/cluster/wrong-disks.sys.test.ts',
 ];
 
 /** Proofs of the broker that take the processor for long: what else stands beside them is tried in `npm test`. */

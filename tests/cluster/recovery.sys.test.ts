@@ -1,25 +1,17 @@
 /** `parley recover` in a cluster of real processes that keep their logs themselves. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
-import { metricOf } from '../../bench/fleet.ts';
-import { freePort } from '../../core/testing/free-port.ts';
-import { REAL_RANDOM } from '../../server/real-time.ts';
-import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupKit } from '../system/backup-kit.ts';
 import { until } from '../system/life-kit.ts';
-import { ServerUnderTest } from '../system/server-under-test.ts';
+import type { ServerUnderTest } from '../system/server-under-test.ts';
+import { SHARDS, ThreeBrokers, WAIT_MS, started } from './three-brokers.ts';
 
 const OLD_DATA = 'the data of this node are from before the cluster was recovered';
-const SHARDS = 4;
-const WAIT_MS = 120_000;
 
 describe('a cluster that is recovered', function () {
   this.timeout(4 * WAIT_MS);
-  const root = mkdtempSync(join(tmpdir(), 'parley-recovery-'));
+  const brokers = new ThreeBrokers();
   let first: ServerUnderTest;
   let second: ServerUnderTest;
   let third: ServerUnderTest;
@@ -29,49 +21,11 @@ describe('a cluster that is recovered', function () {
     ...flags: readonly string[]
   ): ReturnType<BackupKit['run']> => new BackupKit(node).run(['recover', '--force', ...flags]);
 
-  async function started(...nodes: readonly ServerUnderTest[]): Promise<void> {
-    await Promise.all(nodes.map((node) => node.start({}, WAIT_MS)));
-    const leadAll = async (): Promise<boolean> => {
-      const each = await Promise.all(
-        nodes.map(({ url }) => metricOf(url, 'parley_store_shards_led')),
-      );
-      return each.reduce((sum, led) => sum + led, 0) === SHARDS;
-    };
-    await until(leadAll, 'leaders of all shards', WAIT_MS);
-  }
-
   before(async () => {
-    const keyFile = join(root, 'key');
-    openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
-    const ports = [await freePort(), await freePort(), await freePort()];
-    const all = {
-      PARLEY_KEY_FILE: keyFile,
-      PARLEY_CLUSTER_NODES: ports.map((port, i) => `${i + 1}=127.0.0.1:${port}`).join(','),
-      PARLEY_ROLES: 'broker',
-      PARLEY_SHARDS: String(SHARDS),
-    };
-    const node = (id: number): ServerUnderTest =>
-      new ServerUnderTest({ env: { ...all, PARLEY_NODE_ID: String(id) } });
-    [first, second, third] = [node(1), node(2), node(3)];
-    await started(first, second, third);
-    const isFounded = ({ dataDir }: ServerUnderTest): boolean =>
-      !existsSync(join(dataDir, 'founding'));
-    await until(
-      () => [first, second, third].every(isFounded),
-      'the cluster to be founded',
-      WAIT_MS,
-    );
-    const lacks = ({ url }: ServerUnderTest): Promise<number> =>
-      metricOf(url, 'parley_store_shards_lacking');
-    const hasAll = async (): Promise<boolean> =>
-      (await Promise.all([first, second, third].map(lacks))).every((shards) => shards === 0);
-    await until(hasAll, 'all to hold everything', WAIT_MS);
+    [first, second, third] = await brokers.found();
     await Promise.all([first, second, third].map((one) => one.kill()));
   });
-  after(async () => {
-    await Promise.all([first, second, third].map((node) => node.remove()));
-    rmSync(root, { recursive: true, force: true });
-  });
+  after(() => brokers.remove());
 
   it('survivors begin the epoch that the operator gives to each, once', async () => {
     const survivors = ['--survivors', '1,2,3'];

@@ -1,0 +1,69 @@
+/** Three nodes that hold conversations and serve no people: the least cluster of real processes. */
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { metricOf } from '../../bench/fleet.ts';
+import { freePort } from '../../core/testing/free-port.ts';
+import { REAL_RANDOM } from '../../server/real-time.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { until } from '../system/life-kit.ts';
+import { ServerUnderTest } from '../system/server-under-test.ts';
+
+export const SHARDS = 4;
+export const WAIT_MS = 120_000;
+
+export class ThreeBrokers {
+  readonly #root: string = mkdtempSync(join(tmpdir(), 'parley-brokers-'));
+  readonly #nodes: ServerUnderTest[] = [];
+  /** Settings that a server needs to open the data of these nodes. */
+  readonly dataSettings: Readonly<Record<'PARLEY_KEY_FILE' | 'PARLEY_SHARDS', string>> = {
+    PARLEY_KEY_FILE: join(this.#root, 'key'),
+    PARLEY_SHARDS: String(SHARDS),
+  };
+
+  /** Resolves with nodes 1 to 3, when the cluster is founded and each of them holds everything. */
+  async found(): Promise<readonly [ServerUnderTest, ServerUnderTest, ServerUnderTest]> {
+    const { dataSettings } = this;
+    openKeyFile(dataSettings.PARLEY_KEY_FILE, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    const ports = [await freePort(), await freePort(), await freePort()];
+    const all = {
+      ...dataSettings,
+      PARLEY_CLUSTER_NODES: ports.map((port, i) => `${i + 1}=127.0.0.1:${port}`).join(','),
+      PARLEY_ROLES: 'broker',
+    };
+    const node = (id: number): ServerUnderTest =>
+      new ServerUnderTest({ env: { ...all, PARLEY_NODE_ID: String(id) } });
+    const nodes = [node(1), node(2), node(3)] as const;
+    this.#nodes.push(...nodes);
+    await started(...nodes);
+    const isFounded = ({ dataDir }: ServerUnderTest): boolean =>
+      !existsSync(join(dataDir, 'founding'));
+    await until(() => nodes.every(isFounded), 'the cluster to be founded', WAIT_MS);
+    const hasAll = async (): Promise<boolean> =>
+      (await sumOf(nodes, 'parley_store_shards_lacking')) === 0;
+    await until(hasAll, 'all to hold everything', WAIT_MS);
+    return nodes;
+  }
+
+  async remove(): Promise<void> {
+    await Promise.all(this.#nodes.map((node) => node.remove()));
+    rmSync(this.#root, { recursive: true, force: true });
+  }
+}
+
+/** Starts the nodes, and waits until they lead all shards. */
+export async function started(...nodes: readonly ServerUnderTest[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.start({}, WAIT_MS)));
+  await untilLed(...nodes);
+}
+
+export function untilLed(...nodes: readonly ServerUnderTest[]): Promise<void> {
+  const leadAll = async (): Promise<boolean> =>
+    (await sumOf(nodes, 'parley_store_shards_led')) === SHARDS;
+  return until(leadAll, 'leaders of all shards', WAIT_MS);
+}
+
+async function sumOf(nodes: readonly ServerUnderTest[], metric: string): Promise<number> {
+  const each = await Promise.all(nodes.map(({ url }) => metricOf(url, metric)));
+  return each.reduce((sum, value) => sum + value, 0);
+}

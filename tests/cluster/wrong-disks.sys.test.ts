@@ -1,0 +1,69 @@
+/** Real processes that come to a running cluster with data that are not theirs. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'mocha';
+import { metricOf } from '../../bench/fleet.ts';
+import { freePort } from '../../core/testing/free-port.ts';
+import { until } from '../system/life-kit.ts';
+import { ServerUnderTest } from '../system/server-under-test.ts';
+import { ThreeBrokers, WAIT_MS, untilLed } from './three-brokers.ts';
+
+describe('a node with the wrong disk', function () {
+  this.timeout(4 * WAIT_MS);
+  const brokers = new ThreeBrokers();
+  const foreign = new ServerUnderTest({ env: brokers.dataSettings });
+  const clone = new ServerUnderTest();
+  let first: ServerUnderTest;
+  let second: ServerUnderTest;
+  let third: ServerUnderTest;
+
+  before(async () => {
+    [first, second, third] = await brokers.found();
+  });
+  after(async () => {
+    await Promise.all([foreign.remove(), clone.remove()]);
+    await brokers.remove();
+  });
+
+  it('of another cluster ends with the reason, and leaves that disk to its owner', async () => {
+    await foreign.start({}, WAIT_MS);
+    await foreign.stop();
+    const identity = fileOf(foreign, 'cluster.json');
+    await first.stop();
+    await once(first.spawn({ PARLEY_DATA_DIR: foreign.dataDir }), 'close');
+    assert.match(first.log, /the data of this node belong to another cluster/);
+    await untilLed(second, third);
+    await foreign.start({}, WAIT_MS);
+    assert.equal(fileOf(foreign, 'cluster.json'), identity);
+    await foreign.stop();
+  });
+
+  it('that is a clone of one in use is refused with the reason, and leads nothing', async () => {
+    await first.stop();
+    cpSync(first.dataDir, clone.dataDir, { recursive: true });
+    await first.start({}, WAIT_MS);
+    // Of two equal disks the one that is heard first is the original.
+    const [run] = (JSON.parse(fileOf(first, 'run.json')) as { names: [string] }).names;
+    const hasHeard = (node: ServerUnderTest): boolean => fileOf(node, 'nodes.json').includes(run);
+    await until(() => [second, third].every(hasHeard), 'the original to be heard', WAIT_MS);
+    const { PARLEY_CLUSTER_NODES = '' } = first.settings;
+    const elsewhere = `1=127.0.0.1:${await freePort()}`;
+    const cloned = {
+      ...first.settings,
+      PARLEY_DATA_DIR: clone.dataDir,
+      PARLEY_HTTP_PORT: '0',
+      PARLEY_CLUSTER_NODES: PARLEY_CLUSTER_NODES.replace(/^1=[^,]+/, elsewhere),
+    };
+    await clone.start(cloned, WAIT_MS);
+    const saysWhy = ({ log }: ServerUnderTest): boolean => /was copied|or a copy/.test(log);
+    await until(() => [second, third, clone].every(saysWhy), 'all three to say why', WAIT_MS);
+    assert.equal(await metricOf(clone.url, 'parley_store_shards_led'), 0);
+    await untilLed(first, second, third);
+  });
+});
+
+function fileOf({ dataDir }: ServerUnderTest, name: string): string {
+  return readFileSync(join(dataDir, name), 'utf8');
+}
