@@ -8,7 +8,7 @@
  * and who hears of an older one answers with his own. So in the end one connection is left, and it is the newest.
  *
  * LIMIT: of two connections that come within `ANSWER_MS` of each other, and sooner than the first got its place,
- * either may count as the newer one.
+ * either may count as the newer one. An answer that is late on its way back dates its connection too early by that time.
  */
 import type { Timers } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';

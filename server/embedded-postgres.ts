@@ -237,6 +237,7 @@ export class EmbeddedPostgres {
     });
     child.unref();
     // At once: a server killed before PostgreSQL is ready leaves an orphan as well.
+    // LIMIT: the orphan of a server that is killed before this line lives until the next start ends it.
     if (child.pid !== undefined) this.#startGuard(child.pid);
     const isSettled = (): boolean => {
       const found = readPostmaster(this.#clusterDir);
