@@ -19,6 +19,7 @@ const PASSWORD = 'correct horse';
 const TOKEN_MS = 3000;
 const WRITING_MS = 10_000;
 const PAUSE_MS = 50;
+const CALL_MS = 200;
 /** Where others use the processor, a JVM takes its time. */
 const START_MS_MAX = 60_000;
 
@@ -77,8 +78,13 @@ export class Example {
         throw new Error(`${out}\n${said}`, { cause: error });
       });
       const id = /^signed in as (usr_\w+)\r?$/m.exec(out)?.[1] ?? '';
-      // What was there before its first connection is no news.
-      await sleep(1000);
+      // What was there before its first connection is no news: it is called until it hears.
+      const hears = async (): Promise<boolean> => {
+        await writer.say(id, 'Are you there?');
+        await sleep(CALL_MS);
+        return out.includes(': Are you there?');
+      };
+      await until(hears, 'its first connection', START_MS_MAX);
       const count = await writer.write(id);
       const seen = (): string[] =>
         [...out.matchAll(/^usr_\w+: (\d+)\r?$/gm)].map(([, n = '']) => n);
@@ -94,12 +100,16 @@ export class Example {
   }
 }
 
+interface Answer {
+  readonly tokens?: { readonly accessToken: string; readonly userId: string };
+  readonly reason?: string;
+}
+
 /** Somebody who writes to the example over REST. */
 class Writer {
   readonly #url: string;
   readonly #username = `writer-${Date.now().toString(36)}`;
   #token = '';
-  #signedInAtMs = 0;
 
   constructor(url: string) {
     this.#url = url;
@@ -110,7 +120,6 @@ class Writer {
     const { tokens } = await this.#post('/v1/auth/signup', account);
     assert.ok(tokens !== undefined);
     this.#token = tokens.accessToken;
-    this.#signedInAtMs = performance.now();
     return tokens.userId;
   }
 
@@ -119,24 +128,27 @@ class Writer {
     const end = performance.now() + WRITING_MS;
     let count = 0;
     while (performance.now() < end) {
-      if (performance.now() - this.#signedInAtMs > TOKEN_MS / 2) await this.signIn();
-      const body = { message: { text: { body: String(++count) } } };
-      await this.#post(`/v1/conversations/direct:${user}/messages`, { body });
+      await this.say(user, String(++count));
       await sleep(PAUSE_MS);
     }
     return count;
   }
 
-  async #post(
-    path: string,
-    body: object,
-  ): Promise<{ readonly tokens?: { readonly accessToken: string; readonly userId: string } }> {
+  /** Its own token is as short, and may end while a request is on its way. */
+  async say(user: string, text: string): Promise<void> {
+    const path = `/v1/conversations/direct:${user}/messages`;
+    const body = { message: { text: { body: text } } };
+    while ((await this.#post(path, { body })).reason === 'TOKEN_EXPIRED') await this.signIn();
+  }
+
+  async #post(path: string, body: object): Promise<Answer> {
     const response = await fetch(`${this.#url}${path}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', authorization: `Bearer ${this.#token}` },
       body: JSON.stringify(body),
     });
-    assert.ok(response.ok, `${path}: ${response.status}`);
-    return (await response.json()) as object;
+    const answer = (await response.json()) as Answer;
+    assert.ok(response.ok || answer.reason === 'TOKEN_EXPIRED', `${path}: ${response.status}`);
+    return answer;
   }
 }
