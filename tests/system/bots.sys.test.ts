@@ -114,6 +114,13 @@ describe('bots', () => {
     return new Map(texts);
   }
 
+  /** How many messages went without an answer of the rules. */
+  async function missedByRules(): Promise<number> {
+    const page = await (await fetch(`${server.url}/metrics`)).text();
+    const missed = /^parley_send_hook_messages_total\{outcome="(?:unanswered|paused)"\} (\d+)$/gm;
+    return [...page.matchAll(missed)].reduce((sum, [, count]) => sum + Number(count), 0);
+  }
+
   async function botNamed(name: string): Promise<{ token: string; userId: string }> {
     await parley('bot', 'add', name);
     const token = await parley('bot', 'token', name);
@@ -213,12 +220,21 @@ describe('bots', () => {
   });
 
   it("the operator's own rules see what people write, and may refuse it", async () => {
-    const at = await groupWith((await person(server.url, 'cid')).userId);
+    const cid = await person(server.url, 'cid');
     rules.answer = (body) => [
       200,
       body.includes('secret') ? '{"action":"refuse","text":"Not here"}' : '',
     ];
-    const refused = await say(at, 'a secret');
+    // Rules have 300 ms, or the message goes without them; after three misses they rest for a minute.
+    let at = '';
+    let refused: Record<string, unknown> = {};
+    const isInTime = async (): Promise<boolean> => {
+      at = await groupWith(cid.userId);
+      const missed = await missedByRules();
+      refused = await say(at, 'a secret');
+      return (await missedByRules()) === missed;
+    };
+    await until(isInTime, 'the rules to answer in time', 90_000);
     assert.deepEqual([refused['reason'], refused['message']], ['MESSAGE_REFUSED', 'Not here']);
     await say(at, 'the weather');
     assert.deepEqual([...(await textsIn(at)).keys()], ['the weather']);

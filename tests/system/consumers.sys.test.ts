@@ -71,11 +71,15 @@ describe('workers that share shards', () => {
 
   it('within 10 s the shards of one that died are another’s, where it was', async () => {
     const [one, two] = [await worker('one'), await worker('two')];
-    for (const each of [one, two, one, two]) await each.hold();
+    for (const each of [one, two]) await each.hold();
+    const renewedMs = performance.now();
+    for (const each of [one, two]) await each.hold();
     await one.save([at(3, 77)]);
     await pass(6000);
     const before = (await shardsOf(two)).length;
-    assert.ok(before < SHARDS, 'not while it may live');
+    // The database's own clock goes on too, and a slow machine uses up the last second of the lease.
+    const passedMs = 6000 + performance.now() - renewedMs;
+    assert.ok(before < SHARDS || passedMs >= 7000, 'not while it may live');
     await pass(4000);
     const held = await two.hold();
     assert.equal(held.length, SHARDS);

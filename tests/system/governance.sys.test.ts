@@ -141,6 +141,10 @@ describe('operators over HTTP, and the audit log', () => {
       const entries = json['entries'] as Record<string, string>[];
       return entries.map(({ act, outcome, byName = '' }) => `${act} ${outcome} ${byName}`.trim());
     };
+    // How an act ended is written after its answer.
+    const isNoted = async (): Promise<boolean> =>
+      (await list({ act: 'admin.enable-user' })).includes('admin.enable-user done');
+    await until(isNoted, 'the end of the last act');
     const sinceTimeMs = Date.now() - 300_000;
     assert.deepEqual(await list({ about: 'bob', sinceTimeMs, limit: 3 }), [
       'admin.enable-user done',

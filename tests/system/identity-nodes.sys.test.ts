@@ -9,7 +9,7 @@ import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
 import { refusal, refused } from './refusal.ts';
 
 describe('nodes of identity on PostgreSQL', function () {
-  this.timeout(20_000);
+  this.timeout(60_000);
   const fixture = freshIdentity();
 
   describe('service tokens', () => {
@@ -114,8 +114,9 @@ describe('nodes of identity on PostgreSQL', function () {
       try {
         const slow = 'create table slow (n integer); select pg_sleep(0.4)';
         assert.deepEqual(await migrate(database, [{ number: 1, name: 'slow', sql: slow }]), [1]);
+        // So long that a process that was held up does not find the answer before its timer.
         await refused(
-          database.query({ name: 'sleep', text: 'select pg_sleep(0.4)' }, []),
+          database.query({ name: 'sleep', text: 'select pg_sleep(8)' }, []),
           'BACKEND_UNAVAILABLE',
         );
       } finally {

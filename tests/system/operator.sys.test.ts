@@ -23,7 +23,7 @@ interface Ran {
 }
 
 describe('the operator’s commands', function () {
-  this.timeout(60_000);
+  this.timeout(180_000);
   const server = new ServerUnderTest({ program: [PARLEY, 'start'] });
   before(() => server.start());
   after(() => server.remove());

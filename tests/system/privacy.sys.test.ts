@@ -24,6 +24,16 @@ function uuidOf(id: string): string {
   return encodeUuid(decodeId('cnv', id) ?? assert.fail(id));
 }
 
+/** The server runs: a file that was listed may be gone when it is read. */
+function contentOf(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'ENOENT') throw thrown;
+    return Buffer.alloc(0);
+  }
+}
+
 interface Person {
   readonly token: string;
   readonly userId: string;
@@ -98,7 +108,7 @@ describe('privacy', function () {
     return entries
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name))
-      .filter((path) => readFileSync(path).includes(bytes));
+      .filter((path) => contentOf(path).includes(bytes));
   }
 
   it('a deleted account is gone for everybody at once, and from the files of the accounts in its time', async () => {
@@ -168,8 +178,11 @@ describe('privacy', function () {
     };
     await until(isClosed, 'the direct closes');
     assert.deepEqual(await textsIn(bob, direct), ['deleted', 'hi ana', ...taken]);
-    const { members } = await call(`GET /v1/conversations/${crew}/members`, bob);
-    const roles = (members as Json[]).map(({ userId, role }) => [userId, role]);
+    const members = async (): Promise<Json[]> =>
+      (await call(`GET /v1/conversations/${crew}/members`, bob))['members'] as Json[];
+    // A group is left after its messages have gone, and it may be the last conversation.
+    await until(async () => (await members()).length < 3, 'the group is left');
+    const roles = (await members()).map(({ userId, role }) => [userId, role]);
     assert.deepEqual(new Map(roles as [string, string][]).get(bob.userId), 'owner');
     assert.equal(roles.length, 2);
 
@@ -193,6 +206,7 @@ describe('privacy', function () {
     await until(
       async () => (await parley('hold', 'list')).out.includes('in force'),
       'the hold is on',
+      30_000,
     );
     await call(`DELETE /v1/conversations/${talk}/messages/${String(sent['sequence'])}`, dan);
     assert.deepEqual(await textsIn(eva, talk), ['deleted']);

@@ -63,6 +63,8 @@ describe('tables in PostgreSQL (R150-R160)', () => {
         return JSON.stringify(found) === JSON.stringify(wanted);
       },
       `the table to show ${wanted.join(', ')}`,
+      // Also after a kill of PostgreSQL, which recovers first.
+      60_000,
     );
 
   const parley = (...args: string[]): { status: number | null; out: string; said: string } => {

@@ -179,9 +179,10 @@ describe('filling tables', () => {
     journal.write(2, 'lost');
     const tables = fill();
     await shows('kept,lost');
+    // The first look comes before the change: all may be over before a later one is answered.
+    const seen = new Set([await contents()]);
     journal.texts.delete(2);
     journal.epoch = 2;
-    const seen = new Set<string>();
     await until(async () => {
       const now = await contents();
       seen.add(now);

@@ -28,11 +28,15 @@ describe('push notifications', () => {
     // A new server tells of what comes once its worker has begun, some moments after it is ready.
     const [ana, ben] = [await somebody(), await somebody()];
     await ben.register(service.subscribe());
-    for (let tries = 0; service.taken.length === 0; tries++) {
+    let tries = 0;
+    for (; service.taken.length === 0; tries++) {
       assert.ok(tries < 40, 'no notification');
       await ana.write(`direct:${ben.userId}`, 'are notifications on?');
       await sleep(NONE_MS);
     }
+    // One that is late must not come into the first test.
+    const isLast = ({ payload }: TakenPush): boolean => payload['sequence'] === tries;
+    await until(() => service.taken.some(isLast), 'the last notification', PUSH_MS);
   });
   after(async () => {
     await server.remove();

@@ -4,7 +4,8 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { stranger, until } from './life-kit.ts';
+import { freePort } from '../../core/testing/free-port.ts';
+import { until } from './life-kit.ts';
 import { Somebody } from './push-people.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
@@ -40,9 +41,7 @@ describe('webhooks', function () {
       await new Somebody(server.url, 'ana').signUp(),
       await new Somebody(server.url, 'bob').signUp(),
     ];
-    const free = await stranger();
-    free.close();
-    ({ port } = free);
+    port = await freePort();
   });
   after(async () => {
     receiver?.kill();
@@ -104,8 +103,9 @@ describe('webhooks', function () {
     const untaken = async (): Promise<string> =>
       (await parley('deliveries', webhook, '--untaken')).out;
     let seen = '';
-    await until(async () => (seen = await untaken()).includes('waiting, again'), 'a failure');
-    assert.match(seen, /ECONNREFUSED/);
+    // The event before may have failed first, and otherwise: its receiver ended before the answer had left.
+    await until(async () => (seen = await untaken()).includes('ECONNREFUSED'), 'a refusal', 30_000);
+    assert.match(seen, /waiting, again/);
     assert.match((await parley('list')).out, /failing since/);
     const former = secret;
     secret = (await parley('rotate', webhook)).out.trim();
