@@ -4,6 +4,7 @@ import { beforeEach, describe, it } from 'mocha';
 import type { AuditQuery, TimedAct } from '../../services/audit/contract.ts';
 import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
 import { callerOf } from './identity-bench.ts';
+import { until } from './life-kit.ts';
 
 const ANA = 'usr_00000000000000000000000001';
 const ALL: AuditQuery = {
@@ -126,7 +127,8 @@ describe('the audit log', () => {
     await change(PASSWORD);
     await identity.revokeSession(caller, 'current');
     await identity.removeDevice(caller, tokens.deviceId);
-    await new Promise((done) => setTimeout(done, 100));
+    // Whose account was tried is looked up behind the answer.
+    await until(() => acts.length >= 8, 'all acts');
     const told = acts.map(({ act, by, from, about, outcome }) =>
       [act, by === tokens.userId ? 'ana' : by, from, about === '' ? '' : 'ana', outcome].join(' '),
     );

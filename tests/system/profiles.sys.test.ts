@@ -1,12 +1,23 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
+import pg from 'pg';
 import { USER_WORDS } from '../../services/identity/adapters/migrations/0002-user-words.ts';
 import { SEARCH } from '../../services/identity/adapters/pg-accounts.ts';
 import { searchValues } from '../../services/identity/adapters/pg-user-words.ts';
+import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
 import { newUserId } from '../../services/identity/new-ids.ts';
 import { callerOf } from './identity-bench.ts';
 import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';
 import { refused } from './refusal.ts';
+
+/** Keeps the locks of `text` until what it returns is called, which commits. */
+async function held(target: DatabaseTarget, text: string): Promise<() => Promise<void>> {
+  const client = new pg.Client('url' in target ? target.url : target);
+  client.on('error', () => undefined);
+  await client.connect();
+  await client.query(`begin; ${text}`);
+  return () => client.query('commit').then(() => client.end());
+}
 
 describe('profiles on PostgreSQL', function () {
   this.timeout(20_000);
@@ -296,10 +307,13 @@ describe('profiles on PostgreSQL', function () {
     const killed = new AbortController();
     const position = async (): Promise<Record<string, unknown> | undefined> =>
       (await fixture.bench.sql(old, 'select position, finished_at from backfills'))[0];
+    // The last batch waits for this row, so the kill cannot come too late.
+    const release = await held(old, 'select from users order by user_id desc limit 1 for update');
     const first = stores.catchUp(killed.signal);
     while ((await position()) === undefined);
     killed.abort();
     await first;
+    await release();
     assert.equal((await position())?.['finished_at'], null);
     // The database may hold the lock of the one that was killed for a moment longer.
     while ((await position())?.['finished_at'] === null)
@@ -316,23 +330,22 @@ describe('profiles on PostgreSQL', function () {
     const { identity, stores } = await fixture.bench.node(old);
     const names = { username: 'wei_1', displayName: 'Łukasz' };
     await identity.signUp({ ...names, password: PASSWORD }, HOME);
-    const changed = fixture.bench.sql(
+    const commit = await held(
       old,
-      `begin; update users set display_name = 'Nora', search_text = 'wei_1 nora', version = version + 1;
-        delete from user_words where word = 'lukasz'; insert into user_words select user_id, 'nora' from users;
-        select pg_sleep(2); commit`,
+      `update users set display_name = 'Nora', search_text = 'wei_1 nora', version = version + 1;
+        delete from user_words where word = 'lukasz'; insert into user_words select user_id, 'nora' from users`,
     );
     const atWork = (what: string): Promise<Record<string, unknown>[]> =>
       fixture.bench.sql(old, `select pid from pg_stat_activity where state = 'active' and ${what}`);
     const began = async (what: string): Promise<unknown> => {
       for (;;) for (const { pid } of await atWork(what)) return pid;
     };
-    await began("wait_event = 'PgSleep'");
     const caughtUp = stores.catchUp(new AbortController().signal);
     const waits = "wait_event_type = 'Lock'";
-    await fixture.bench.sql(old, `select pg_terminate_backend(${String(await began(waits))})`);
-    await began(waits);
-    await Promise.all([changed, caughtUp]);
+    const broken = String(await began(waits));
+    await fixture.bench.sql(old, `select pg_terminate_backend(${broken})`);
+    await began(`${waits} and pid <> ${broken}`);
+    await Promise.all([commit(), caughtUp]);
     const found =
       'select search_text, word from users join user_words using (user_id) order by word';
     assert.deepEqual(
