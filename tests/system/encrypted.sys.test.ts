@@ -133,14 +133,14 @@ describe('encrypted conversations', () => {
 
   it('lose messages whose time is over', async () => {
     const id = await founded(ana, cyd);
-    const { sequence } = await say(ana, id, noise(1, { expireAfterMs: 1000 }));
+    const { sequence, timeMs } = await say(ana, id, noise(1, { expireAfterMs: 1000 }));
     const isDeleted = async (): Promise<boolean> => {
       const { messages } = await cyd.get(`GET /v1/conversations/${id}/messages`);
       const found = (messages as Json[]).find((one) => one['sequence'] === sequence);
       return found?.['deleted'] === true && found['content'] === undefined;
     };
-    assert.equal(await isDeleted(), false);
     while (!(await isDeleted())) await sleep(100);
+    assert.ok(Date.now() >= Number(timeMs) + 1000, 'and not before');
   });
 
   it('of groups take nobody without keys, by no way, and no guests', async () => {

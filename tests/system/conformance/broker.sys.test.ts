@@ -245,6 +245,8 @@ describe('conformance of broker.v1 and of a node that dies', function () {
       },
     }));
     const early = follow(broker(), caller, [{ conversationId, cursor }]);
+    // A reader that begins late would see its hundredth row when all are committed.
+    await early.caughtUp;
     const committed: number[] = [];
     const publishing = publishWindowed(broker(), caller, requests, committed);
     await early.reached(begin.sequence + 100);

@@ -6,10 +6,13 @@ import { call } from '../../../bench/accounts.ts';
 import { device, PASSWORD, people, person, refresh, type Account } from './accounts.ts';
 import { closeAfterEach, connect, online, restCall, SOCKETS, speaker, text } from './carriers.ts';
 import { ownServer, sharedServer } from './shared-server.ts';
+import { pause } from '../life-kit.ts';
 import { within } from '../../within.ts';
 
 const HELLO_TIMEOUT_MS = 5000;
 const ACCESS_TTL_MS = 3000;
+/** The gateway looks at deadlines every 100 ms. */
+const CLOSED_WITHIN_MS = 200;
 
 /** Connections that say nothing, opened first and judged last: their five seconds cost nobody time. */
 const silent: { readonly ended: Promise<Ended>; readonly sinceMs: number }[] = [];
@@ -221,11 +224,15 @@ describe('conformance of tokens that run out', () => {
     const anna = await person(url);
     const client = await connect(url, 'json');
     await client.hello(anna.accessToken);
-    await client.until(({ auth }) => auth !== undefined);
+    const { auth } = await client.until((frame) => frame.auth !== undefined);
+    // Tokens end at whole seconds, so the fresh one lives only a second longer than the first.
+    const outlived = pause(
+      (auth?.expiresInMs ?? assert.fail('no time is named')) + CLOSED_WITHIN_MS,
+    );
     const fresh = await refresh(url, anna);
     const answer = await client.ask({ auth: { token: fresh.accessToken } });
     assert.equal(answer.error, undefined);
-    await new Promise((done) => setTimeout(done, ACCESS_TTL_MS / 2 + 300));
+    await outlived;
     assert.ok((await client.ask({ ping: {} })).pong !== undefined);
   }).timeout(30_000);
 

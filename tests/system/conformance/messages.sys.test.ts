@@ -13,6 +13,7 @@ import {
   type Carrier,
   type Speaker,
 } from './carriers.ts';
+import { outboxSend } from './said.ts';
 import { ownServer, sharedServer } from './shared-server.ts';
 
 const EDIT_WINDOW_MS = 600;
@@ -292,8 +293,12 @@ describe('conformance of late edits', () => {
       return one;
     };
     const author = await online(url, anna);
-    const { conversationId, sequence } = await author.say(`direct:${ben.userId}`, 'old');
-    await author.do('Messages.Send', edit(conversationId, sequence, 'in time'));
+    const [to, outbox] = [`direct:${ben.userId}`, randomUUID()];
+    // In one pipeline: the disk may take longer for the message than the window lasts.
+    const [{ conversationId, sequence }] = await Promise.all([
+      author.send(outboxSend(to, outbox, 1)),
+      author.send({ ...outboxSend(to, outbox, 2), ...edit(to, 1, 'in time') }),
+    ]);
     await new Promise((done) => setTimeout(done, EDIT_WINDOW_MS + 100));
     for (const carrier of CARRIERS) await late(carrier, conversationId, sequence);
     const rest = await speaker(url, anna, 'rest');
