@@ -112,7 +112,10 @@ describe('events in Kafka', function () {
   }
 
   it('an event is a CloudEvent under the key of its conversation', async () => {
-    const [first] = await everything();
+    let got: readonly Got[] = [];
+    // A look ends after a silent second, and a busy Kafka may take longer for its first answer.
+    await until(async () => (got = await everything()).length > 0, 'an event', WAIT_MS);
+    const [first] = got;
     assert.ok(first !== undefined);
     const { conversationId, senderUserId, content = '' } = first.value;
     assert.equal(first.key, conversationId);

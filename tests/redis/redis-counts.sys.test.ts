@@ -7,6 +7,7 @@ import { RequestRate } from '../../gateways/request-rate.ts';
 import { Telling } from '../../gateways/telling.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
 import { RedisCounts } from '../../server/redis/redis-counts.ts';
+import { within } from '../within.ts';
 import { RedisUnderTest, startRedisCluster, until } from './redis-under-test.ts';
 
 const QUOTA = 600;
@@ -17,11 +18,20 @@ class Node {
   readonly warnings: string[] = [];
   readonly counts: RedisCounts;
   readonly rate: RequestRate;
+  isAsking = false;
 
   constructor(url: string, hashKey: Uint8Array = new Uint8Array(32).fill(7)) {
     const log = { ...SILENT, warn: (message: string) => void this.warnings.push(message) };
     const urls = url.split(',');
     this.counts = new RedisCounts({ urls, hashKey, timers: REAL_TIMERS, log });
+    const add = this.counts.add.bind(this.counts);
+    this.counts.add = (counts, done) => {
+      this.isAsking = true;
+      add(counts, (totals) => {
+        this.isAsking = false;
+        done(totals);
+      });
+    };
     const telling = new Telling(this.counts, REAL_CLOCK);
     this.rate = new RequestRate({ name: 'requests', perMinute: () => QUOTA, telling });
   }
@@ -37,16 +47,22 @@ class Node {
   }
 }
 
-/** Requests that come to the nodes in turn, as fast as a server answers some. */
+/**
+ * Requests that come to the nodes in turn, ten at a time. The next ten come when Redis has answered, unless it is away:
+ * while it gets no processor, each node counts alone.
+ */
 async function grantedOf(
   nodes: readonly Node[],
   requests: number,
   caller?: string,
+  { isAway = false } = {},
 ): Promise<number> {
   let granted = 0;
   for (let i = 0; i < requests; i++) {
     if (nodes[i % nodes.length]?.take(caller) === true) granted++;
-    if (i % 10 === 0) await new Promise((done) => setTimeout(done, 1));
+    if (i % 10 !== 0) continue;
+    do await new Promise((done) => setTimeout(done, 1));
+    while (!isAway && nodes.some(({ isAsking }) => isAsking));
   }
   return granted;
 }
@@ -98,12 +114,13 @@ describe('rate limits in Redis', () => {
     }
     for (const server of servers) assert.ok(Number(server.ask('DBSIZE')) > 0);
     servers[1]?.pause();
-    const began = performance.now();
-    await until(() => {
-      for (let i = 0; i < 50; i++) for (let n = 0; n < QUOTA / 20; n++) both[0]?.take(`usr_b${i}`);
-      return both[0]?.counts.isUp === false;
-    });
-    assert.ok(performance.now() - began < 3000, `${performance.now() - began}`);
+    await within(3000, () =>
+      until(() => {
+        for (let i = 0; i < 50; i++)
+          for (let n = 0; n < QUOTA / 20; n++) both[0]?.take(`usr_b${i}`);
+        return both[0]?.counts.isUp === false;
+      }),
+    );
     servers[1]?.goOn();
     await until(() => both.every(({ counts }) => counts.isUp));
   });
@@ -135,10 +152,11 @@ describe('rate limits in Redis', () => {
       const server = await redis();
       const both = await nodes(2, `redis://${server.address}`);
       await leave(server);
-      const began = performance.now();
-      const granted = await grantedOf(both, 3 * QUOTA);
+      // No request waits for Redis.
+      const granted = await within(2000, () =>
+        grantedOf(both, 3 * QUOTA, 'usr_a', { isAway: true }),
+      );
       assert.equal(granted, 2 * QUOTA);
-      assert.ok(performance.now() - began < 2000, 'no request waits for Redis');
       await until(() => both.every(({ counts }) => !counts.isUp));
       assert.deepEqual(
         both.map(({ warnings }) => warnings.length),
