@@ -251,7 +251,8 @@ const TARGET_PX = 44;
 function smallTargets(page: Page, within = 'body'): Promise<string[]> {
   return page.evaluate(
     async ({ px, box }) => {
-      await Promise.all(document.getAnimations().map((each) => each.finished));
+      // One that is called off, as when its element goes, rejects.
+      await Promise.allSettled(document.getAnimations().map((each) => each.finished));
       const small: string[] = [];
       for (const node of document.querySelectorAll<HTMLElement>(
         `${box} :is(button, input, textarea, select)`,

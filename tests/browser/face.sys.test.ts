@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
+import { until as eventually } from '../system/life-kit.ts';
 import { logIn, sendMessage, sendTexts } from './api.ts';
 import { Company, type Person } from './company.ts';
 import {
@@ -15,6 +16,7 @@ import {
   send,
   signIn,
   until,
+  WAIT_MS,
 } from './person.ts';
 import { makeGroup } from './walking.ts';
 
@@ -240,12 +242,14 @@ describe('the face of the web client', () => {
 
   it('a reload without a network shows what was said (case 47)', async () => {
     const { page, device } = bo;
-    await page.waitForFunction(async () => {
-      const cache = await caches.open('parley');
-      return (
-        (await navigator.serviceWorker.getRegistration())?.active && (await cache.keys()).length > 3
-      );
-    });
+    // Not by waitForFunction, for which any promise is true.
+    const isKept = (): Promise<boolean> =>
+      page.evaluate(async () => {
+        const cache = await caches.open('parley');
+        const registration = await navigator.serviceWorker.getRegistration();
+        return Boolean(registration?.active) && (await cache.keys()).length > 3;
+      });
+    await eventually(isKept, 'the files of the page on the device', WAIT_MS);
     await page.reload();
     await ready(page);
     await device.context.setOffline(true);

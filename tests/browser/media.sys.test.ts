@@ -98,13 +98,20 @@ describe('files in a browser (R060, R061)', () => {
   });
 
   it('a voice message is spoken on the phone and heard on the desktop', async () => {
+    const beganMs = performance.now();
     await bo.page.getByRole('button', { name: 'Record a voice message' }).click();
-    await bo.page.waitForTimeout(1_200);
-    await bo.page.locator('.voice .send:enabled').click();
+    // Enabled once the microphone is heard.
+    const finish = bo.page.locator('.voice .send:enabled');
+    await finish.waitFor();
+    await bo.page.waitForTimeout(800);
+    await finish.click();
+    const spokenSeconds = Math.round((performance.now() - beganMs) / 1_000);
     const sound = ana.page.locator('.row .sound');
     await sound.getByRole('button').click();
     await ana.page.waitForFunction(() => (document.querySelector('audio')?.currentTime ?? 0) > 0.1);
-    assert.match((await sound.locator('.length').textContent()) ?? '', /^0:0[01]$/);
+    const length = (await sound.locator('.length').textContent()) ?? '';
+    assert.match(length, /^0:\d\d$/);
+    assert.ok(Number(length.slice(2)) <= spokenSeconds, `${length} of ${spokenSeconds} s`);
   });
 
   it('an upload is cut and the page reloads: it goes on, and texts went before it (web cases 8, 39)', async () => {

@@ -7,6 +7,7 @@ import {
   areSettled,
   comeOnline,
   composer,
+  draftSaved,
   newName,
   openListed,
   openWith,
@@ -210,6 +211,7 @@ describe('outages in a browser', () => {
       await page.goto(`/${await ana.page.evaluate(() => location.hash)}`);
       await composer(page).fill(text);
       await page.waitForTimeout(1_200);
+      await draftSaved(page, text);
       await crashAtEnter(page, delayMs);
       const next = await ana.device.context.newPage();
       await next.goto(`/${await ana.page.evaluate(() => location.hash)}`);

@@ -171,6 +171,30 @@ export async function send(page: Page, text: string): Promise<void> {
   await composer(page).press('Enter');
 }
 
+/** A draft is saved a moment after its last change: a page that ends before that has lost it. */
+export async function draftSaved(page: Page, text: string): Promise<void> {
+  const end = Date.now() + WAIT_MS;
+  while (!(await savedDrafts(page)).includes(text)) {
+    assert.ok(Date.now() < end, `never saved: ${text}`);
+    await page.waitForTimeout(50);
+  }
+}
+
+function savedDrafts(page: Page): Promise<string[]> {
+  return page.evaluate(async () => {
+    const done = <T>(request: IDBRequest<T>): Promise<T> =>
+      new Promise((resolve, reject) => {
+        request.onsuccess = () => resolve(request.result);
+        request.onerror = () => reject(request.error ?? new Error('no database'));
+      });
+    const { userId } = JSON.parse(localStorage.getItem('parley.session') ?? '') as StoredSession;
+    const database = await done(indexedDB.open(`parley-${userId}.own`));
+    const drafts = await done(database.transaction('drafts').objectStore('drafts').getAll());
+    database.close();
+    return (drafts as { text: string }[]).map(({ text }) => text);
+  });
+}
+
 export async function seen(page: Page): Promise<SeenRow[]> {
   return page.evaluate(() =>
     [...document.querySelectorAll<HTMLElement>('.row[data-key]')].map((row) => ({

@@ -57,7 +57,6 @@ describe('a browser whose pages are closed', () => {
 
   it('subscribes by a click', async () => {
     const { page, device } = bo;
-    await device.context.grantPermissions(['notifications']);
     const subscription = service.subscribe();
     await page.evaluate((given) => {
       PushManager.prototype.subscribe = () =>
@@ -70,22 +69,26 @@ describe('a browser whose pages are closed', () => {
       registrationId = registrations.at(-1)?.registrationId ?? registrationId;
     });
     await debug.send('ServiceWorker.enable');
+    // Only now: the page subscribes by itself as soon as it notices.
+    await device.context.grantPermissions(['notifications']);
+    const caller = await logIn(company.server.url, bo.username);
+    const hasPush = async (): Promise<boolean> => {
+      const answer = await fetch(`${company.server.url}/v1/devices`, {
+        headers: { authorization: `Bearer ${caller.token}` },
+      });
+      const { devices } = (await answer.json()) as { devices: { push?: object }[] };
+      return devices.some(({ push }) => push !== undefined);
+    };
     await page.getByRole('button', { name: 'Settings' }).click();
     const choice = page.getByRole('switch', { name: 'Notifications' });
-    if ((await choice.getAttribute('aria-checked')) === 'true') await choice.click();
+    if ((await choice.getAttribute('aria-checked')) === 'true') {
+      // Step by step, or the subscription from before would be taken for that of the click.
+      await until(hasPush, 'the subscription from before', WAIT_MS);
+      await choice.click();
+      await until(async () => !(await hasPush()), 'its end', WAIT_MS);
+    }
     await choice.click();
-    const caller = await logIn(company.server.url, bo.username);
-    await until(
-      async () => {
-        const answer = await fetch(`${company.server.url}/v1/devices`, {
-          headers: { authorization: `Bearer ${caller.token}` },
-        });
-        const { devices } = (await answer.json()) as { devices: { push?: object }[] };
-        return devices.some(({ push }) => push !== undefined);
-      },
-      'a device with push',
-      WAIT_MS,
-    );
+    await until(hasPush, 'a device with push', WAIT_MS);
   });
 
   it('gets one notification for each conversation, which a click opens', async () => {

@@ -145,9 +145,9 @@ describe('reading in a browser', () => {
     device.proxy.cut();
     const failure = page.getByText('Older messages did not load.');
     await wheelUpUntil(page, async () => (await failure.count()) > 0);
-    await comeOnline(device);
-    // A click of the mouse scrolls first, which at this edge tries again by itself and takes the button away.
+    // Before the network is back: a new connection tries again by itself and takes the button away.
     await page.locator('.edge').getByRole('button', { name: 'Retry' }).dispatchEvent('click');
+    await comeOnline(device);
     await failure.waitFor({ state: 'detached' });
     await wheelUpUntil(page, async () => (await texts(page)).includes('old 0'));
     await closeDevice(device);
@@ -208,7 +208,8 @@ describe('reading in a browser', () => {
 /** What reaches beyond the window's sides, though nobody can scroll there. */
 function outOfView(page: Page): Promise<string[]> {
   return page.evaluate(async () => {
-    await Promise.all(document.getAnimations().map((each) => each.finished));
+    // One that is called off, as when the pointer leaves a button, rejects.
+    await Promise.allSettled(document.getAnimations().map((each) => each.finished));
     const inside = 'dialog[open] button, dialog[open] input, .row .bubble, .row .text, .head *';
     return [...document.querySelectorAll(inside)].flatMap((node) => {
       const { left, right, width } = node.getBoundingClientRect();

@@ -5,6 +5,7 @@ import { Company, type Person } from './company.ts';
 import {
   areSettled,
   composer,
+  draftSaved,
   newName,
   openListed,
   openWith,
@@ -29,7 +30,7 @@ describe('tabs', () => {
     const { page } = await company.join('ana', 'Ana New');
     await openWith(page, bo.username);
     await composer(page).fill('half a wo');
-    await page.waitForTimeout(500);
+    await draftSaved(page, 'half a wo');
     await page.reload();
     await ready(page);
     await page.locator('.region-main .head', { hasText: 'Bo Lind' }).waitFor();

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import type { Page } from 'playwright-core';
-import { deleteMessage, logIn, markUnread, sendMessage, sendTexts } from './api.ts';
+import { until as eventually } from '../system/life-kit.ts';
+import { call, deleteMessage, logIn, markUnread, sendMessage, sendTexts } from './api.ts';
 import { Company, type Person } from './company.ts';
 import {
   areSettled,
@@ -10,6 +11,7 @@ import {
   find,
   comeOnline,
   composer,
+  draftSaved,
   newName,
   openListed,
   openWith,
@@ -21,6 +23,7 @@ import {
   texts,
   pageFaults,
   until,
+  WAIT_MS,
 } from './person.ts';
 
 describe('talking in a browser', () => {
@@ -140,7 +143,7 @@ describe('talking in a browser', () => {
       await ana.page.getByRole('menuitem', { name: 'Edit' }).click();
     };
     await editThree();
-    await ana.page.waitForTimeout(600);
+    await draftSaved(ana.page, 'three');
     await ana.page.reload();
     await ready(ana.page);
     await ana.page.getByRole('button', { name: 'Cancel' }).click();
@@ -199,7 +202,7 @@ describe('talking in a browser', () => {
     // By key: what a click would scroll to still moves while older pages come.
     await ana.page.locator('.row.mine', { hasText: 'one, corrected' }).press('e');
     await composer(ana.page).fill('one, at last');
-    await ana.page.waitForTimeout(600);
+    await draftSaved(ana.page, 'one, at last');
     await ana.page.reload();
     await ready(ana.page);
     const rows = await until(ana.page, (now) => now.length > 0);
@@ -335,6 +338,11 @@ describe('talking in a browser', () => {
     await sendTexts(caller, direct, ['the Känguru hops']);
     const noise = Array.from({ length: 150 }, (_, i) => `noise ${i}`);
     await sendTexts(caller, direct, noise);
+    // The index follows the messages a moment later, and the page asks only once.
+    const search = `GET ${server.url}/v1/search/messages?query=kangu`;
+    const isIndexed = async (): Promise<boolean> =>
+      JSON.stringify(await call(search, undefined, caller.token)).includes('Känguru');
+    await eventually(isIndexed, 'the message in the index', WAIT_MS);
     await find(person.page, 'kangu');
     const found = person.page.locator('[data-found]');
     await found.locator('mark', { hasText: 'Känguru' }).waitFor();
