@@ -6,7 +6,7 @@ import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { PushTarget } from './contract.ts';
 import type { Decision } from './decision.ts';
 import type { FoundNotice } from './found-notices.ts';
-import type { Delivery, DeliveryWrite, Person } from './push-tables.ts';
+import type { Delivery, DeliveryWrite, Person, ReadThrough } from './push-tables.ts';
 
 /** A message that may be pushed to a device. */
 export interface Candidate {
@@ -84,4 +84,20 @@ export function senderOf({ senderUserId }: Plain<Message>): string {
 
 export function rawOf(uuid: string): Uint8Array {
   return decodeUuid(uuid) ?? new Uint8Array(16);
+}
+
+/** How far those members have read who have devices to push to. */
+export function readsOf(
+  found: readonly FoundNotice[],
+  people: ReadonlyMap<string, Person>,
+): readonly ReadThrough[] {
+  return found.flatMap(({ conversation, notice }) =>
+    notice.members
+      .map(({ user, readThrough }) => ({
+        user: encodeUuid(user),
+        conversation,
+        through: readThrough,
+      }))
+      .filter(({ user, through }) => through > 0 && people.has(user)),
+  );
 }

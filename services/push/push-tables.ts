@@ -64,6 +64,12 @@ export interface UnreadCount {
   readonly position: number;
 }
 
+export interface ReadThrough {
+  readonly user: string;
+  readonly conversation: string;
+  readonly through: number;
+}
+
 export interface Traced extends Delivery {
   readonly provider: string;
   readonly state: string;
@@ -267,9 +273,7 @@ export class PushTables {
   }
 
   /** Devices that show a notification of messages which their user has read elsewhere; each is answered once. */
-  async readElsewhere(
-    read: readonly { user: string; conversation: string; through: number }[],
-  ): Promise<readonly Delivery[]> {
+  async readElsewhere(read: readonly ReadThrough[]): Promise<readonly Delivery[]> {
     if (read.length === 0) return [];
     const rows = await this.#write(
       'read_elsewhere',

@@ -27,6 +27,7 @@ import {
   mayBeSilent,
   newestOfEach,
   rawOf,
+  readsOf,
   senderOf,
   type Candidate,
   type Judged,
@@ -43,8 +44,10 @@ import {
   type DeliveryWrite,
   type Ledger,
   type Person,
+  type ReadThrough,
 } from './push-tables.ts';
 import { QuietClock } from './quiet.ts';
+import { RecentReads } from './recent-reads.ts';
 import type { Sender } from './sender.ts';
 import { Settlements } from './settlements.ts';
 import { UnreadCounts } from './unread-counts.ts';
@@ -92,6 +95,7 @@ export class PushWorker implements Consumer, Metered {
   readonly #settlements: Settlements;
   readonly #quiet = new QuietClock();
   readonly #delays = new PushDelays();
+  readonly #reads = new RecentReads();
   #sent: Promise<void> = Promise.resolve();
   #hasTargets = false;
   #lookedMs = -Infinity;
@@ -104,7 +108,7 @@ export class PushWorker implements Consumer, Metered {
     this.#parts = parts;
     this.#notices = new FoundNotices(conversations, timers);
     this.#counts = new UnreadCounts(tables, conversations, this.#notices);
-    this.#settlements = new Settlements(tables, timers, log);
+    this.#settlements = new Settlements(tables, timers, log, (taken) => this.#taken(taken));
     this.#follower = new JournalFollower({
       name: 'sending push notifications',
       journal,
@@ -124,6 +128,7 @@ export class PushWorker implements Consumer, Metered {
   async stop(): Promise<void> {
     await this.#follower.stop();
     await this.#sent;
+    this.#reads.clear();
     await this.#parts.sender.stop();
     await this.#settlements.stop();
   }
@@ -179,6 +184,7 @@ export class PushWorker implements Consumer, Metered {
   }
 
   isVoid(): Promise<void> {
+    this.#reads.clear();
     return this.#parts.tables.forgetMessages();
   }
 
@@ -197,25 +203,30 @@ export class PushWorker implements Consumer, Metered {
       ({ decision, delivery }) => decision.is === 'push' && own.has(keyOf(delivery)),
     );
     await this.#sendNext(newestOfEach(sent));
-    await this.#tellRead(found, people);
+    const reads = readsOf(found, people);
+    // Remembered before the ledger is asked: an answer that is written later finds them.
+    this.#reads.add(reads);
+    await this.#tellRead(reads, people);
+  }
+
+  async #taken(deliveries: readonly Delivery[]): Promise<void> {
+    const { tables, log } = this.#parts;
+    const reads = this.#reads.passing(deliveries);
+    if (reads.length === 0) return;
+    try {
+      await this.#tellRead(reads, await tables.people(reads.map(({ user }) => user)));
+    } catch (cause) {
+      log.debug('notifications that were read stay', { cause: String(cause) });
+    }
   }
 
   /** Notifications go where their messages were read elsewhere. */
   async #tellRead(
-    found: readonly FoundNotice[],
+    reads: readonly ReadThrough[],
     people: ReadonlyMap<string, Person>,
   ): Promise<void> {
     const { tables, clock } = this.#parts;
-    const read = found.flatMap(({ conversation, notice }) =>
-      notice.members
-        .map(({ user, readThrough }) => ({
-          user: encodeUuid(user),
-          conversation,
-          through: readThrough,
-        }))
-        .filter(({ user, through }) => through > 0 && people.has(user)),
-    );
-    const shown = await tables.readElsewhere(read);
+    const shown = await tables.readElsewhere(reads);
     if (shown.length === 0) return;
     const nowMs = clock.nowMs();
     const badges = await tables.badges([...new Set(shown.map(({ user }) => user))]);

@@ -8,6 +8,9 @@ import type { PushTables } from './push-tables.ts';
 
 type Settled = Parameters<PushTables['settle']>[0][number];
 
+/** Told of what push services took, once the ledger says so. Never rejects. */
+type Taken = (deliveries: readonly Settled[]) => Promise<void>;
+
 const GATHERED_MS = 20;
 const AGAIN_MS = 1_000;
 const WAITING_MAX = 20_000;
@@ -17,11 +20,13 @@ export class Settlements {
   readonly #tables: Pick<PushTables, 'settle'>;
   readonly #timers: Timers;
   readonly #log: Logger;
+  readonly #taken: Taken;
   #waiting: Settled[] = [];
   #timer: Timer | undefined;
   #writing: Promise<void> = Promise.resolve();
 
-  constructor(tables: Pick<PushTables, 'settle'>, timers: Timers, log: Logger) {
+  constructor(tables: Pick<PushTables, 'settle'>, timers: Timers, log: Logger, taken: Taken) {
+    this.#taken = taken;
     this.#tables = tables;
     this.#timers = timers;
     this.#log = log;
@@ -59,6 +64,7 @@ export class Settlements {
         this.#soon(AGAIN_MS);
         return;
       }
+      await this.#taken(some.filter(({ state }) => state === 'taken'));
     }
   }
 }

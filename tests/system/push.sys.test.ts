@@ -123,6 +123,25 @@ describe('push notifications', () => {
     assert.equal(service.taken.length, 2);
   });
 
+  it('what was read before the push service has answered is taken back after that', async () => {
+    const [ana, ben] = [await somebody(), await somebody()];
+    await ben.register(service.subscribe());
+    let answer = (): void => undefined;
+    service.answersAfter = new Promise<void>((done) => (answer = done));
+    try {
+      const { conversationId } = await ana.write(`direct:${ben.userId}`, 'one');
+      await pushed();
+      await ben.ask('POST', '/v1/receipts', { read: [{ conversationId, sequence: 1 }] });
+      await sleep(NONE_MS);
+      assert.equal(service.taken.length, 1, 'taking back must not overtake the notification');
+    } finally {
+      answer();
+    }
+    const [, back] = await pushed(2);
+    const { kind, sequence, badge } = back?.payload ?? {};
+    assert.deepEqual({ kind, sequence, badge }, { kind: 'read', sequence: 1, badge: 0 });
+  });
+
   it('each device shows as much as it is to, and muted conversations nothing', async () => {
     const [ana, ben] = [await somebody(), await somebody()];
     await ben.register(service.subscribe(), 'none');

@@ -44,8 +44,8 @@ export class WebPushStandIn {
   readonly #subscribers = new Map<string, Subscriber>();
   readonly #server = createServer((request, response) => void this.#answered(request, response));
   #url = '';
-  /** Told of each notification. */
-  onPush: (push: TakenPush) => void = () => undefined;
+  /** Notifications are taken at once, and answered when this has resolved. */
+  answersAfter: Promise<unknown> = Promise.resolve();
 
   async start(port = 0): Promise<void> {
     this.#url = `http://127.0.0.1:${await listening(this.#server, port)}`;
@@ -88,7 +88,7 @@ export class WebPushStandIn {
     try {
       const push = await this.#judge(request, body, subscriber);
       this.taken.push(push);
-      this.onPush(push);
+      await this.answersAfter;
       response.writeHead(201, { location: `${this.#url}/message/${this.taken.length}` }).end();
     } catch (fault) {
       const status = fault instanceof Refusal ? fault.status : 400;

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import type { Delivery } from './push-tables.ts';
+import { READS_KEPT, RecentReads } from './recent-reads.ts';
+
+const READ = { user: 'ann', conversation: 'one', through: 2 };
+const PUSHED: Delivery = { ...READ, device: 'phone', sequence: 2, kind: 'message', timeMs: 0 };
+
+describe('recent reads', () => {
+  it('pass the messages up to theirs, of their user and conversation alone', () => {
+    const reads = new RecentReads();
+    reads.add([READ]);
+    assert.deepEqual(reads.passing([PUSHED]), [READ]);
+    const others: Partial<Delivery>[] = [
+      { sequence: 3 },
+      { user: 'bob' },
+      { conversation: 'two' },
+      { kind: 'read' },
+    ];
+    assert.deepEqual(reads.passing(others.map((other) => ({ ...PUSHED, ...other }))), []);
+    reads.clear();
+    assert.deepEqual(reads.passing([PUSHED]), []);
+  });
+
+  it('are kept for as many later ones as promised, and not for twice as many', () => {
+    const reads = new RecentReads();
+    const many = (name: string): (typeof READ)[] =>
+      Array.from({ length: READS_KEPT }, (_, i) => ({ ...READ, user: name + i }));
+    reads.add([READ, ...many('a')]);
+    assert.deepEqual(reads.passing([PUSHED]), [READ]);
+    reads.add(many('b'));
+    assert.deepEqual(reads.passing([PUSHED]), []);
+  });
+});
