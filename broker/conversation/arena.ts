@@ -1,7 +1,7 @@
 /**
  * An allocator for packed units. Blocks are grouped by size class inside large ArrayBuffers that never move, and are
  * identified by a number (a ref). A resident conversation is a few refs instead of a tree of objects, so a full garbage
- * collection over a million conversations takes 4 ms instead of 500 ms (docs/decisions/0020-arenas.md).
+ * collection over a million conversations takes 4 ms instead of 500 ms (docs/decisions/0020-off-heap-arenas.md).
  *
  * A ref is class × 2^25 + slot, and 0 means none. Blocks larger than the largest class get their own buffers (pages of
  * large groups with many mentions, senders with many outboxes). They are rare, so using objects for them is acceptable.
