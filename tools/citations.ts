@@ -1,8 +1,8 @@
 /**
  * Extracts the citations that state what each test proves. Tests cite numbers from docs/contribute/requirements.md
  * (`R016`), the conformance cases (`case 17`, `cases 1, 2`), the web client's acceptance cases (`web case 5`, or `case
- * 5` in a browser test) and the SDK's invariants (`S4`). The last three are in docs/design/. A citation appears in a
- * test's title or in a comment above the test.
+ * 5` in a browser test) and the SDK's invariants (`S4`). tools/rows.ts names the documents that define
+ * them. A citation appears in a test's title or in a comment above the test.
  */
 
 interface Citation {

@@ -1,6 +1,6 @@
 /**
- * `npm run rows` lists every requirement in docs/contribute/requirements.md and every case and invariant in
- * docs/design/, along with the tests that cite them. It also lists the ones that are not cited by any test. `--brief`
+ * `npm run rows` lists every requirement in docs/contribute/requirements.md and every case and invariant in the
+ * design documents, along with the tests that cite them. It also lists the ones that no test cites. `--brief`
  * prints only the counts. It always exits with 0, because it reports coverage without enforcing it.
  */
 import { readFileSync, readdirSync } from 'node:fs';
@@ -77,8 +77,8 @@ function main(): void {
   const lists = [
     { heading: 'Requirements', rows: requirementRows(read('docs/contribute/requirements.md')) },
     { heading: 'Conformance', rows: conformanceCases(read('docs/design/conformance.md')) },
-    { heading: 'SDK invariants', rows: sdkInvariants(read('docs/design/sdk.md')) },
-    { heading: 'Web client', rows: acceptanceCases(read('docs/design/web-client.md')) },
+    { heading: 'SDK invariants', rows: sdkInvariants(read('clients/sdk/design.md')) },
+    { heading: 'Web client', rows: acceptanceCases(read('clients/web/design.md')) },
   ];
   for (const { heading, rows } of lists) {
     table(heading, rows, index);

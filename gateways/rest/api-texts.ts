@@ -136,7 +136,7 @@ Target: Identifies a message by its sequence or, if it is still unsent, by its n
 Edit.message: The complete replacement message.
 Reaction.op: \`add\` or \`remove\`.
 Pin.op: \`add\` or \`remove\`.
-Sealed: End-to-end encrypted data that the server cannot read: either a Content as JSON or an update to the group's keys. See docs/design/e2ee.md for the formats.
+Sealed: End-to-end encrypted data that the server cannot read: either a Content as JSON or an update to the group's keys. See clients/sdk/src/e2ee/README.md for the formats.
 Sealed.scheme: \`parley.mls\`.
 Sealed.version: The scheme version, currently 1.
 Sealed.mlsEpoch: For \`app\`, the sequence of the commit whose secret encrypted the message. For \`commit\`, the latest row that changed the conversation's keys or members, or 0 if there is none.

@@ -1,5 +1,5 @@
 /**
- * Verifies that the sender of an encrypted message signed the content that a reader discloses (docs/design/e2ee.md,
+ * Verifies that the sender of an encrypted message signed the content that a reader discloses (clients/sdk/src/e2ee/README.md,
  * "Formats"). The server cannot read the message, but it knows the sender's public key and the message's position.
  */
 import { createHash, createPublicKey, verify } from 'node:crypto';

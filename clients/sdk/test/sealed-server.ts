@@ -1,6 +1,6 @@
 /**
  * An in-memory fake of the server features that encryption uses: the log's rules, public keys and vaults
- * (docs/design/e2ee.md). It responds immediately. A test can drop requests or responses.
+ * (clients/sdk/src/e2ee/README.md). It responds immediately. A test can drop requests or responses.
  */
 import type {
   Body,

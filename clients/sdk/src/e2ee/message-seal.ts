@@ -1,5 +1,5 @@
 /**
- * Encrypts and decrypts individual messages, independently and in any order (docs/design/e2ee.md, "Formats"):
+ * Encrypts and decrypts individual messages, independently and in any order (clients/sdk/src/e2ee/README.md, "Formats"):
  *
  *   `1` (1) · nonce (12) · AES-256-GCM of: signature (64) · JSON · 0x80 and zeros up to a multiple of 256 bytes
  */

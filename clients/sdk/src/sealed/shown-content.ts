@@ -1,6 +1,6 @@
 /**
  * The data that this device discloses to an operator when it reports a message: the content as its sender encrypted and
- * signed it, which proves authorship (docs/design/e2ee.md, "Formats"). The decryption secret stays on the device.
+ * signed it, which proves authorship (clients/sdk/src/e2ee/README.md, "Formats"). The decryption secret stays on the device.
  */
 import { DeviceShelf } from '../e2ee/device-shelf.ts';
 import type { E2eeClient } from '../e2ee/e2ee-interface.ts';

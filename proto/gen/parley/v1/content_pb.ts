@@ -612,7 +612,7 @@ export const PinSchema: GenMessage<Pin> = /*@__PURE__*/
 
 /**
  * End-to-end encrypted data that the server cannot read: either a Content as JSON or an update to the group's keys. See
- * docs/design/e2ee.md for the formats.
+ * clients/sdk/src/e2ee/README.md for the formats.
  *
  * @generated from message parley.v1.Sealed
  */
