@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
 import { askEachLeader, type SpreadAsk } from './each-leader.ts';
-import { idsOf, joinIds } from './protocol/changes.ts';
+import { idsOf, joinIds } from './api/changes.ts';
 import type { Stores } from './stores.ts';
 
 const [ONE, TWO, THREE, FOUR] = [1, 2, 3, 4].map((n) => new Uint8Array(16).fill(n));

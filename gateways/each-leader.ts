@@ -12,8 +12,8 @@ import type {
   ViewsAnswer,
   ViewsQuery,
 } from '../proto/gen/parley/broker/v1/link_pb.ts';
-import type { Ask } from './protocol/routine.ts';
-import { idsOf, joinIds } from './protocol/changes.ts';
+import type { Ask } from './api/routine.ts';
+import { idsOf, joinIds } from './api/changes.ts';
 import { QUERY_DEADLINE_MS, type Stores } from './stores.ts';
 
 export type SpreadAsk = Extract<Ask, { ask: 'query' }>;

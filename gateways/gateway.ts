@@ -41,11 +41,11 @@ import { Presence } from './presence/presence.ts';
 import { ShownPeople } from './presence/shown-people.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';
 import { Routes } from './routes.ts';
-import type { Caller } from './protocol/caller.ts';
-import { isGuest } from './protocol/guests.ts';
-import type { ConnectionLimits } from './protocol/limits.ts';
+import type { Caller } from './api/caller.ts';
+import { isGuest } from './api/guests.ts';
+import type { ConnectionLimits } from './api/limits.ts';
 import { ClientProtocol } from './protocol/client-protocol.ts';
-import type { Surroundings } from './protocol/contract.ts';
+import type { Surroundings } from './api/contract.ts';
 import { Stores } from './stores.ts';
 import {
   type Handshake,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'mocha';
-import type { ShownMessage, Verdict } from './protocol/routine.ts';
+import type { ShownMessage, Verdict } from './api/routine.ts';
 import { runGatewayOf, type RunningGateway } from './testing/running-gateway.ts';
 import { TinyIdentity, type Person } from './testing/tiny-identity.ts';
 import { Calls } from './rest/calls.ts';

@@ -9,7 +9,7 @@
 import type { Clock, Timers } from '../core/clock.ts';
 import type { Logger } from '../core/observe.ts';
 import type { IdentityPort, Sighting } from './ports.ts';
-import type { Caller } from './protocol/caller.ts';
+import type { Caller } from './api/caller.ts';
 
 export const SEEN_BATCH_MS = 1000;
 const SEEN_AGAIN_MS = 60_000;

@@ -24,7 +24,7 @@ import {
 import { TopicsService } from '../proto/gen/parley/events/v1/events_pb.ts';
 import { http } from '../proto/gen/parley/v1/options_pb.ts';
 import { ParleyError } from '../core/errors.ts';
-import { METHODS, type MethodName } from './protocol/method-names.ts';
+import { METHODS, type MethodName } from './api/method-names.ts';
 
 interface HttpForm {
   readonly verb: string;

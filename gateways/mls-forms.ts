@@ -1,6 +1,6 @@
 /** Inspects MLSMessages (RFC 9420, section 6). Loaded when the first commit arrives. */
 import { decodeMlsMessage } from 'ts-mls/message.js';
-import type { MlsForm } from './protocol/routine.ts';
+import type { MlsForm } from './api/routine.ts';
 
 export function formOf(bytes: Uint8Array): MlsForm {
   let decoded: ReturnType<typeof decodeMlsMessage>;

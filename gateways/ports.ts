@@ -4,10 +4,10 @@
  */
 import type { Fields } from '../proto/codec.ts';
 import type { PresenceReport } from '../proto/gen/parley/broker/v1/link_pb.ts';
-import type { IdentityMethod } from './protocol/method-names.ts';
-import type { Caller } from './protocol/caller.ts';
-import type { SearchPart, WantedParts } from './protocol/search-parts.ts';
-import type { ReportedMatter, ShownMessage, Verdict } from './protocol/routine.ts';
+import type { IdentityMethod } from './api/method-names.ts';
+import type { Caller } from './api/caller.ts';
+import type { SearchPart, WantedParts } from './api/search-parts.ts';
+import type { ReportedMatter, ShownMessage, Verdict } from './api/routine.ts';
 
 /**
  * Validates access tokens. Rejects with TOKEN_INVALID, TOKEN_EXPIRED, SESSION_REVOKED, DEVICE_UNKNOWN or

@@ -1,7 +1,7 @@
 /** The per-minute limits that apply across all of a caller's connections, transports and protocols. */
 import type { Clock } from '../core/clock.ts';
 import type { SharedCounts } from './ports.ts';
-import type { ConnectionLimits } from './protocol/limits.ts';
+import type { ConnectionLimits } from './api/limits.ts';
 import { RequestRate } from './request-rate.ts';
 import { Telling } from './telling.ts';
 import { TokenAttempts } from './token-attempts.ts';

@@ -9,7 +9,7 @@ import { codecOf } from '../proto/codec.ts';
 import { PublishRequestSchema } from '../proto/gen/parley/broker/v1/broker_pb.ts';
 import { SendRequestSchema } from '../proto/gen/parley/client/v1/messages_pb.ts';
 import { publish } from './grpc/publish.ts';
-import { prepareSend } from './protocol/send.ts';
+import { prepareSend } from './api/send.ts';
 import { ListeningHouse } from './testing/listening-house.ts';
 import { TestClient } from './testing/test-client.ts';
 import type { Person } from './testing/tiny-identity.ts';

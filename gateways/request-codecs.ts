@@ -3,8 +3,8 @@ import { codecOf } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
 import { encodeTextContent } from './hot-frames.ts';
 import { methodNamed, refusalOf } from './methods.ts';
-import type { MethodName } from './protocol/method-names.ts';
-import type { Content } from './protocol/contract.ts';
+import type { MethodName } from './api/method-names.ts';
+import type { Content } from './api/contract.ts';
 
 const contents = codecOf(ContentSchema);
 

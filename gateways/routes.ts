@@ -5,7 +5,7 @@
 import { hex } from '../core/bytes.ts';
 import { invariant } from '../core/invariant.ts';
 import type { Connection } from './connection.ts';
-import type { Caller } from './protocol/caller.ts';
+import type { Caller } from './api/caller.ts';
 
 interface RoutedUser {
   readonly handle: number;

@@ -19,8 +19,8 @@ import type { Presence } from './presence/presence.ts';
 import type { RateLimits } from './rate-limits.ts';
 import type { ShownPeople } from './presence/shown-people.ts';
 import type { ReadsPrivacy } from './reads-privacy.ts';
-import type { IdentityMethod } from './protocol/method-names.ts';
-import type { AnswerRead, Ask, Routine } from './protocol/routine.ts';
+import type { IdentityMethod } from './api/method-names.ts';
+import type { AnswerRead, Ask, Routine } from './api/routine.ts';
 import type { Stores } from './stores.ts';
 
 interface RoutineRunnerOptions {
@@ -318,7 +318,7 @@ export class RoutineRunner {
     const { media } = this.#options;
     if (media === undefined)
       return done(new ParleyError('FEATURE_DISABLED', 'this server takes no files'));
-    // The call names come from protocol/media-calls.ts, which knows the port's methods.
+    // The call names come from api/media-calls.ts, which knows the port's methods.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const method = Reflect.get(media, call) as (...args: readonly unknown[]) => Promise<unknown>;
     method.apply(media, [...args]).then(done, (error: unknown) => done(this.#failure(error)));

@@ -7,7 +7,8 @@ import { isZero } from '../core/bytes.ts';
 import { BODY_KIND, ROW_FLAG, showsDevice, type RowView } from '../core/row.ts';
 import { codecOf } from '../proto/codec.ts';
 import { ContentSchema } from '../proto/gen/parley/v1/content_pb.ts';
-import type { RowEvent, ServerFrame } from './protocol/contract.ts';
+import type { ServerFrame } from './api/contract.ts';
+import type { RowEvent } from './protocol/contract.ts';
 import { rowFrameJson, rowFrameProto, textOfContent } from './hot-frames.ts';
 import { encodeFrame, type Format } from './wire.ts';
 

@@ -4,7 +4,7 @@ import { COMMAND_AT } from '../core/command.ts';
 import { ParleyError } from '../core/errors.ts';
 import { countAt, flagsAt, payloadAt, positionAt, type Slab } from '../core/record.ts';
 import { COMMIT_FLAG } from '../core/record-flags.ts';
-import type { Commit } from './protocol/caller.ts';
+import type { Commit } from './api/caller.ts';
 
 export function commitAt(at: number, slab: Slab): Commit {
   return {

@@ -10,7 +10,7 @@ import type { Link } from '../core/link.ts';
 import { SILENT } from '../core/observe.ts';
 import { MemoryLink } from '../core/testing/memory-link.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import type { Commit } from './protocol/caller.ts';
+import type { Commit } from './api/caller.ts';
 import { Stores } from './stores.ts';
 
 const SHARDS = 4;

@@ -21,7 +21,7 @@ import {
   type Slab,
 } from '../core/record.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import type { Commit } from './protocol/caller.ts';
+import type { Commit } from './api/caller.ts';
 import { Stores, type QueryAnswer } from './stores.ts';
 
 /** A Link whose other end is driven by the test. */

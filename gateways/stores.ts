@@ -36,7 +36,7 @@ import {
   type Slab,
 } from '../core/record.ts';
 import { LEADS_FLAG, ROUTES_FLAG } from '../core/record-flags.ts';
-import type { Commit } from './protocol/caller.ts';
+import type { Commit } from './api/caller.ts';
 import type { Quality } from './quality/quality.ts';
 import { ShardLeaders } from './shard-leaders.ts';
 import { commitAt, laneOf, overloaded, unavailable } from './store-answers.ts';

@@ -1,10 +1,10 @@
 /** Promise-based unary calls, shared by all protocols in which a request has a single response. */
 import { ParleyError } from '../core/errors.ts';
-import type { Caller } from './protocol/caller.ts';
-import type { Surroundings } from './protocol/contract.ts';
-import { dispatch, dispatchPublic, type CallOutcome } from './protocol/dispatcher.ts';
-import { admittedBy, type MethodName } from './protocol/method-names.ts';
-import type { Routine } from './protocol/routine.ts';
+import type { Caller } from './api/caller.ts';
+import type { Surroundings } from './api/contract.ts';
+import { dispatch, dispatchPublic, type CallOutcome } from './api/dispatcher.ts';
+import { admittedBy, type MethodName } from './api/method-names.ts';
+import type { Routine } from './api/routine.ts';
 import type { RoutineRunner } from './routine-runner.ts';
 
 /** The caller of a method, and the address that the request came from. */

@@ -14,10 +14,10 @@ import {
 import { commitFrameJson, commitFrameProto, resultFrameProto } from './hot-frames.ts';
 import { jsonFault } from './json-fault.ts';
 import { methodNamed, refusalOf } from './methods.ts';
-import type { MethodName } from './protocol/method-names.ts';
-import { FRAME_BYTES_MAX } from './protocol/limits.ts';
-import type { Commit } from './protocol/caller.ts';
-import type { ClientFrame, Response, ServerFrame } from './protocol/contract.ts';
+import type { MethodName } from './api/method-names.ts';
+import { FRAME_BYTES_MAX } from './api/limits.ts';
+import type { Commit } from './api/caller.ts';
+import type { ClientFrame, Response, ServerFrame } from './api/contract.ts';
 
 export type Format = 'json' | 'proto';
 

@@ -7,7 +7,7 @@ import { NO_ID } from '../core/command.ts';
 import { ParleyError } from '../core/errors.ts';
 import { encodeId, slotOf, rawIdsIn } from '../core/ids.ts';
 import { QUERY, type QueryMethod } from '../core/query.ts';
-import { markCommand } from '../gateways/protocol/marks.ts';
+import { markCommand } from '../gateways/api/mark-command.ts';
 import type { Stores } from '../gateways/stores.ts';
 import { codecOf, type Fields, type Plain } from '../proto/codec.ts';
 import * as conversations from '../proto/gen/parley/client/v1/conversations_pb.ts';

@@ -35,7 +35,7 @@ async function postgresWarning(url: string, setting: string): Promise<string | u
   const target = postgresIn(url);
   if (target === undefined) return undefined;
   // Imported on demand, because a broker-only node does not otherwise load the PostgreSQL library.
-  const { riskOf } = await import('../services/identity/adapters/database-target.ts');
+  const { riskOf } = await import('../services/database/database-target.ts');
   const about = { setting, traffic: 'message log requests' };
   try {
     return target.urls.map((one) => riskOf({ url: one }, about)).find((risk) => risk !== undefined);

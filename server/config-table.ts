@@ -4,7 +4,7 @@
  * values for "unlimited" or "absent". Every setting has a value once loaded.
  */
 import { isAddressRange } from '../gateways/client-addresses.ts';
-import { FEATURES } from '../gateways/protocol/offered.ts';
+import { FEATURES } from '../gateways/api/offered.ts';
 import { PORT, choice, integer, live, path, site, text, type EntryOf } from './config-entry.ts';
 import { BACKUP_SETTINGS, type BackupConfig } from './backup/backup-settings.ts';
 import { BOT_SETTINGS, type BotConfig } from './bot-settings.ts';

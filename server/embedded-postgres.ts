@@ -22,7 +22,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import type { Timer } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
-import { clientConfig } from '../services/identity/adapters/database-target.ts';
+import { clientConfig } from '../services/database/database-target.ts';
 import { accountFor, giveTo, type RunAs } from './postgres-account.ts';
 import { installedBinaries, runnableBinaries } from './postgres-binaries.ts';
 import {

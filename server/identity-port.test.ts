@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { encodeId, newRawId, type UserId } from '../core/ids.ts';
 import { RouteTable } from '../gateways/rest/routes.ts';
 import { methodNamed } from '../gateways/methods.ts';
-import type { IdentityMethod } from '../gateways/protocol/method-names.ts';
+import type { IdentityMethod } from '../gateways/api/method-names.ts';
 import type { IdentityService } from '../services/identity/contract.ts';
 import { IdentityGateway } from './identity-port.ts';
 

@@ -23,9 +23,9 @@ import type {
   SignupTerms,
   UserStatus,
 } from '../gateways/ports.ts';
-import type { IdentityMethod } from '../gateways/protocol/method-names.ts';
-import type { Caller as SessionCaller } from '../gateways/protocol/caller.ts';
-import type { ReportedMatter } from '../gateways/protocol/routine.ts';
+import type { IdentityMethod } from '../gateways/api/method-names.ts';
+import type { Caller as SessionCaller } from '../gateways/api/caller.ts';
+import type { ReportedMatter } from '../gateways/api/routine.ts';
 import { decodeId, encodeId, type UserId } from '../core/ids.ts';
 import type {
   Caller,

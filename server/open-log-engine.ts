@@ -47,7 +47,7 @@ async function postgresDriver(url: string): Promise<LogDriver> {
     throw misconfigured(
       'PARLEY_LOG_URL is neither postgres://user:password@host,other/database?schema=name nor kafka://user:password@host,other/prefix; in a password write / ? # @ % as %2F %3F %23 %40 %25',
     );
-  const { clientConfig } = await import('../services/identity/adapters/database-target.ts');
+  const { clientConfig } = await import('../services/database/database-target.ts');
   const { PostgresDriver } = await import('../storage-engine/log-engines/postgres-driver.ts');
   try {
     const hosts = target.urls.map((one) => clientConfig({ url: one }, 'the address of the logs'));

@@ -1,8 +1,8 @@
 /** Optional projection tables in the accounts' PostgreSQL (services/projections). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from '../core/observe.ts';
-import { Database } from '../services/identity/adapters/database.ts';
-import type { DatabaseTarget } from '../services/identity/adapters/database-target.ts';
+import { Database } from '../services/database/database.ts';
+import type { DatabaseTarget } from '../services/database/database-target.ts';
 import type { IdentityService } from '../services/identity/contract.ts';
 import { ProjectedTables } from '../services/projections/projected-tables.ts';
 import { Projector } from '../services/projections/projector.ts';

@@ -4,7 +4,7 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../core/errors.ts';
 import { SILENT } from '../core/observe.ts';
 import { VirtualTime } from '../core/testing/virtual-time.ts';
-import type { ShownMessage } from '../gateways/protocol/routine.ts';
+import type { ShownMessage } from '../gateways/api/routine.ts';
 import type { PublicAnswer, PublicRequest } from '../services/outside/public-fetch.ts';
 import { Secret } from './secret.ts';
 import { SendHook } from './send-hook.ts';

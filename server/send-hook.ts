@@ -5,7 +5,7 @@
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import { counter, gauge, type Logger, type Metered, type MetricSample } from '../core/observe.ts';
-import type { ShownMessage, Verdict } from '../gateways/protocol/routine.ts';
+import type { ShownMessage, Verdict } from '../gateways/api/routine.ts';
 import { REAL_NETWORK } from '../services/outside/public-address.ts';
 import {
   PublicFetch,

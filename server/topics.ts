@@ -1,6 +1,6 @@
 /** Events for other services (services/events), which authorize their reads with a token. */
-import { Database } from '../services/identity/adapters/database.ts';
-import type { DatabaseTarget } from '../services/identity/adapters/database-target.ts';
+import { Database } from '../services/database/database.ts';
+import type { DatabaseTarget } from '../services/database/database-target.ts';
 import type { IdentityService } from '../services/identity/contract.ts';
 import type { Logger } from '../core/observe.ts';
 import { SharedPositions } from '../services/consumers/shared-positions.ts';

@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url));
 /** Most specific first. A file belongs to the first folder in this list that contains it. */
 const ROOMS = [
   'broker/consensus', 'broker/conversation', 'broker/account', 'broker/fanout', 'broker/placement', 'broker/runtime', 'broker/service',
-  'gateways/protocol', 'gateways', 'services', 'storage-engine', 'core', 'proto', 'server', 'clients/sdk', 'clients/web', 'bench', 'conformance', 'tools', 'tests',
+  'gateways/api', 'gateways/protocol', 'gateways', 'services', 'storage-engine', 'core', 'proto', 'server', 'cli', 'clients/sdk', 'clients/web', 'bench', 'conformance', 'tools', 'tests',
 ] as const; // biome-ignore format: a list
 type Room = (typeof ROOMS)[number];
 
@@ -25,7 +25,11 @@ const PURE_BROKER: readonly Room[] = [
   'broker/fanout',
   'broker/placement',
 ];
-const PURE: ReadonlySet<Room> = new Set<Room>([...PURE_BROKER, 'gateways/protocol']);
+const PURE: ReadonlySet<Room> = new Set<Room>([
+  ...PURE_BROKER,
+  'gateways/api',
+  'gateways/protocol',
+]);
 
 const MAY_IMPORT: Readonly<Record<Room, readonly Room[]>> = {
   core: [],
@@ -38,8 +42,9 @@ const MAY_IMPORT: Readonly<Record<Room, readonly Room[]>> = {
   'broker/placement': ['core'],
   'broker/runtime': ['core', 'proto', 'storage-engine', ...PURE_BROKER],
   'broker/service': ['core', 'proto', 'storage-engine', 'broker/runtime', ...PURE_BROKER],
-  'gateways/protocol': ['core'],
-  gateways: ['gateways/protocol', 'core', 'proto'],
+  'gateways/api': ['core'],
+  'gateways/protocol': ['gateways/api', 'core'],
+  gateways: ['gateways/api', 'gateways/protocol', 'core', 'proto'],
   services: ['core', 'proto'],
   server: [
     'core',
@@ -48,15 +53,26 @@ const MAY_IMPORT: Readonly<Record<Room, readonly Room[]>> = {
     ...PURE_BROKER,
     'broker/runtime',
     'broker/service',
+    'gateways/api',
     'gateways/protocol',
     'gateways',
     'services',
+  ],
+  cli: [
+    'core',
+    'proto',
+    'storage-engine',
+    ...PURE_BROKER,
+    'broker/runtime',
+    'gateways',
+    'services',
+    'server',
   ],
   'clients/sdk': [],
   'clients/web': ['clients/sdk'],
   bench: ['core', 'proto', 'clients/sdk'],
   conformance: ['proto'],
-  tools: ['core', 'proto', 'clients/sdk'],
+  tools: ['core', 'proto', 'clients/sdk', 'cli'],
   tests: ROOMS,
 };
 
@@ -67,6 +83,7 @@ const MAY_IMPORT_TYPES: Readonly<Partial<Record<Room, readonly Room[]>>> = {
   'broker/account': ['proto'],
   'broker/fanout': ['proto'],
   'broker/placement': ['proto'],
+  'gateways/api': ['proto'],
   'gateways/protocol': ['proto'],
 };
 
@@ -190,7 +207,7 @@ describe('architecture', () => {
     assert.deepEqual(cycles(graph), []);
   });
 
-  it('has no default exports, and reads the environment only in server/, tools/ and clients/', () => {
+  it('has no default exports, and reads the environment only in server/, cli/, tools/ and clients/', () => {
     const offending = product
       .filter(({ path }) => !/(^clients\/web\/.*\.config\.ts$|^bench\/k6\/)/.test(path))
       .filter(({ hasDefaultExport }) => hasDefaultExport)
@@ -199,7 +216,7 @@ describe('architecture', () => {
     const readers = product.filter(
       ({ path, text }) =>
         /process\.env/.test(withoutComments(text)) &&
-        !/^(server|tools|bench|tests|clients)\//.test(path),
+        !/^(server|cli|tools|bench|tests|clients)\//.test(path),
     );
     assert.deepEqual(
       readers.map(({ path }) => path),

@@ -8,10 +8,10 @@ import { databaseOf, keyWrapOf } from '../server/accounts.ts';
 import { loadConfig } from '../server/config.ts';
 import { REAL_RANDOM } from '../server/real-time.ts';
 import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
-import { Database } from '../services/identity/adapters/database.ts';
+import { Database } from '../services/database/database.ts';
 import { sealedForm } from '../services/identity/adapters/names-form.ts';
 import { Sealing } from '../services/identity/adapters/sealing.ts';
-import type { Sealer } from '../services/identity/sealer.ts';
+import type { Sealer } from '../services/database/sealer.ts';
 
 const AT_ONCE = 2000;
 const GIVEN_NAMES = ['Ana', 'Bo', 'Chiara', 'Dmitri', 'Eun-ji', 'Farid', 'Greta'];

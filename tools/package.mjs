@@ -13,7 +13,7 @@ setup({ dev: true, quiet: true });
 rmSync(PACKAGE, { recursive: true, force: true });
 node('node_modules/typescript/bin/tsc', ['-p', 'tsconfig.package.json']);
 cpSync(join(ROOT, 'package.json'), join(PACKAGE, 'package.json'));
-const COSTS = 'server/capacity/measured-costs.json';
+const COSTS = 'cli/capacity/measured-costs.json';
 cpSync(join(ROOT, COSTS), join(PACKAGE, COSTS));
 cpSync(join(ROOT, 'clients/web/dist'), join(PACKAGE, 'clients/web/dist'), { recursive: true });
 cpSync(join(ROOT, 'proto/parley'), join(PACKAGE, 'proto/parley'), {

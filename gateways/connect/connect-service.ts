@@ -30,8 +30,8 @@ import {
 } from '../http/exchange.ts';
 import { HttpRefusal } from '../http/refusal.ts';
 import type { OperatorPort } from '../ports.ts';
-import type { Surroundings } from '../protocol/contract.ts';
-import { FRAME_BYTES_MAX } from '../protocol/limits.ts';
+import type { Surroundings } from '../api/contract.ts';
+import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
 import type { Sessions } from '../sessions/sessions.ts';
 import { UnaryCalls } from '../unary-calls.ts';

@@ -10,7 +10,7 @@ import type { Codec } from '../../proto/codec.ts';
 import { headerOf, type HttpExchange } from '../http/exchange.ts';
 import { jsonObjectOf } from '../http/json-body.ts';
 import { refusalOf } from '../methods.ts';
-import { FRAME_BYTES_MAX } from '../protocol/limits.ts';
+import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import type { CallerContext } from '../unary-calls.ts';
 import { connectErrorOf } from './connect-error.ts';
 

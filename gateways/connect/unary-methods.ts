@@ -1,6 +1,6 @@
 /** The unary methods, which are also available over REST and live connections. */
 import { METHOD_TABLE, refusalOf } from '../methods.ts';
-import { admittedBy } from '../protocol/method-names.ts';
+import { admittedBy } from '../api/method-names.ts';
 import type { UnaryCalls } from '../unary-calls.ts';
 import type { ServedMethod } from './served-method.ts';
 

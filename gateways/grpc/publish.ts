@@ -16,11 +16,11 @@ import type { ListMessagesResponse } from '../../proto/gen/parley/client/v1/mess
 import type { KnownUsers } from '../known-users.ts';
 import { queryNamed } from '../methods.ts';
 import type { MediaPort, MediaTrouble } from '../ports.ts';
-import { UNREADABLE } from '../protocol/one-message.ts';
-import { inFormOf } from '../protocol/reaction-forms.ts';
-import { prepareSend, type PreparedSend } from '../protocol/send.ts';
-import type { Caller, Commit } from '../protocol/caller.ts';
-import type { Content, Surroundings } from '../protocol/contract.ts';
+import { UNREADABLE } from '../api/one-message.ts';
+import { inFormOf } from '../api/reaction-forms.ts';
+import { prepareSend, type PreparedSend } from '../api/send.ts';
+import type { Caller, Commit } from '../api/caller.ts';
+import type { Content, Surroundings } from '../api/contract.ts';
 import type { Stores } from '../stores.ts';
 import { beginSpan, endSpan } from '../spans.ts';
 import type { DisabledSenders } from './disabled-senders.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { TokenVerifier } from '../ports.ts';
-import type { Caller } from '../protocol/caller.ts';
+import type { Caller } from '../api/caller.ts';
 import { WINDOW_MS, type Granted, type RequestRate } from '../request-rate.ts';
 import type { TokenAttempts } from '../token-attempts.ts';
 import { headerOf, type HttpExchange, type HttpRequest } from './exchange.ts';

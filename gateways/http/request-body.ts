@@ -1,6 +1,6 @@
 /** Reads a request's entire body. */
 import { ParleyError } from '../../core/errors.ts';
-import { FRAME_BYTES_MAX } from '../protocol/limits.ts';
+import { FRAME_BYTES_MAX } from '../api/limits.ts';
 import { headerOf, type HttpRequest } from './exchange.ts';
 import { HttpRefusal } from './refusal.ts';
 

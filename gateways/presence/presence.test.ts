@@ -9,7 +9,7 @@ import type { Plain } from '../../proto/codec.ts';
 import type { PresenceQuery } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { queryNamed } from '../methods.ts';
 import type { ChosenPresence } from '../ports.ts';
-import type { ShownPresence } from '../protocol/contract.ts';
+import type { ShownPresence } from '../api/contract.ts';
 import type { Stores } from '../stores.ts';
 import { Presence } from './presence.ts';
 

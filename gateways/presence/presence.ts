@@ -12,7 +12,7 @@ import { ParleyError } from '../../core/errors.ts';
 import { slotOf } from '../../core/ids.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { PresenceAnswer, PresenceReport } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { joinIds } from '../protocol/changes.ts';
+import { joinIds } from '../api/changes.ts';
 import { queryNamed } from '../methods.ts';
 import type { IdentityPort, SharedPresence } from '../ports.ts';
 import type { Stores } from '../stores.ts';

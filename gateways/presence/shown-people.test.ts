@@ -5,7 +5,7 @@ import { hex } from '../../core/bytes.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
 import type { Acquaintance } from '../ports.ts';
-import type { ShownPresence } from '../protocol/contract.ts';
+import type { ShownPresence } from '../api/contract.ts';
 import { ShownPeople } from './shown-people.ts';
 import type { PresentPerson, Watcher } from './watched-people.ts';
 

@@ -7,7 +7,7 @@ import { hex } from '../../core/bytes.ts';
 import type { Timers } from '../../core/clock.ts';
 import { encodeId } from '../../core/ids.ts';
 import type { Acquaintance, IdentityPort } from '../ports.ts';
-import type { ShownPresence } from '../protocol/contract.ts';
+import type { ShownPresence } from '../api/contract.ts';
 import type { Presence } from './presence.ts';
 import type { PresentPerson, Watcher } from './watched-people.ts';
 

@@ -9,31 +9,24 @@
 import { EMPTY } from '../../core/bytes.ts';
 import { ParleyError, toParleyError, type Reason } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
-import { parseAddress } from './address.ts';
-import { mayListen } from './bots.ts';
+import { parseAddress } from '../api/address.ts';
+import { mayListen } from '../api/bots.ts';
 import { CLOSE_NORMAL, closeCode } from './close-codes.ts';
 import { Focus } from './focus.ts';
 import { kindOf, type FrameKind } from './frame-kind.ts';
 import { errorFrame, readyFrame } from './frames-out.ts';
 import { Lifeline } from './lifeline.ts';
-import * as bounds from './limits.ts';
-import { mayType } from './offered.ts';
+import * as bounds from '../api/limits.ts';
+import { mayType } from '../api/offered.ts';
 import { Outgoing } from './outgoing.ts';
 import { Progress } from './progress.ts';
-import { badField, oneOf } from './refusals.ts';
+import { badField, oneOf } from '../api/refusals.ts';
 import { Requests } from './requests.ts';
 import { parseCursors, type ResumeCursor } from './resume.ts';
-import type { Caller } from './caller.ts';
-import type {
-  ClientFrame,
-  Effect,
-  RowEvent,
-  RowVerdict,
-  ServerFrame,
-  ShownPresence,
-  Surroundings,
-} from './contract.ts';
-import { usablePosition } from './sync-token.ts';
+import type { Caller } from '../api/caller.ts';
+import type { ClientFrame, ServerFrame, ShownPresence, Surroundings } from '../api/contract.ts';
+import type { Effect, RowEvent, RowVerdict } from './contract.ts';
+import { usablePosition } from '../api/sync-token.ts';
 import { Typing } from './typing.ts';
 
 type Phase = 'new' | 'verifying' | 'live' | 'closed';

@@ -3,7 +3,8 @@ import { describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { callerOf } from '../testing/scripted-protocol.ts';
-import type { Effect, Surroundings } from './contract.ts';
+import type { Surroundings } from '../api/contract.ts';
+import type { Effect } from './contract.ts';
 import { Focus } from './focus.ts';
 
 const ANN = newRawId(1);

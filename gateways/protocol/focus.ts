@@ -3,12 +3,11 @@
  * these conversations. It receives presence for these users, if permitted.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { acquainted, parseUsers } from './acquaintance.ts';
-import { parseAddress } from './address.ts';
-import type { Caller } from './caller.ts';
-import type { ClientFrame, Effect, Surroundings } from './contract.ts';
-import * as bounds from './limits.ts';
-import { badField } from './refusals.ts';
+import { acquainted, parseUsers } from '../api/acquaintance.ts';
+import { parseConversations } from '../api/address.ts';
+import type { Caller } from '../api/caller.ts';
+import type { ClientFrame, Surroundings } from '../api/contract.ts';
+import type { Effect } from './contract.ts';
 
 interface FocusParts {
   readonly surroundings: Surroundings;
@@ -95,15 +94,4 @@ export class Focus {
     this.#parts.emit({ is: 'watch', users, isAnew: this.#hasMissed });
     this.#hasMissed = false;
   }
-}
-
-/** Returns the conversation IDs, regardless of which address form the client used. */
-export function parseConversations(
-  names: readonly string[],
-  caller: Caller,
-  field: string,
-): readonly string[] {
-  if (names.length > bounds.FOCUS_CONVERSATIONS_MAX)
-    throw badField(field, `has more than ${bounds.FOCUS_CONVERSATIONS_MAX}`);
-  return names.map((name, i) => parseAddress(name, caller.user, `${field}[${i}]`).conversationId);
 }

@@ -1,8 +1,13 @@
 /** Builds outgoing frames whose content comes from tables. */
 import type { ParleyError } from '../../core/errors.ts';
-import { BODY_CODE_POINTS_MAX, CONTENT_BYTES_MAX, FRAME_BYTES_MAX, RECONNECT } from './limits.ts';
-import type { Caller } from './caller.ts';
-import type { ServerFrame, Surroundings } from './contract.ts';
+import {
+  BODY_CODE_POINTS_MAX,
+  CONTENT_BYTES_MAX,
+  FRAME_BYTES_MAX,
+  RECONNECT,
+} from '../api/limits.ts';
+import type { Caller } from '../api/caller.ts';
+import type { ServerFrame, Surroundings } from '../api/contract.ts';
 
 export function readyFrame(
   id: number,

@@ -3,7 +3,12 @@
  * the monotonic clock, and Infinity means not set.
  */
 import type { Reason } from '../../core/errors.ts';
-import { AUTH_GRACE_MS, AUTH_WARNING_MS, DRAIN_CLOSE_MS, type ConnectionLimits } from './limits.ts';
+import {
+  AUTH_GRACE_MS,
+  AUTH_WARNING_MS,
+  DRAIN_CLOSE_MS,
+  type ConnectionLimits,
+} from '../api/limits.ts';
 
 type LifelineEvent =
   | { readonly is: 'close'; readonly reason: Reason }

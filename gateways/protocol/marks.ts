@@ -4,8 +4,7 @@
  * them is harmless. Markers are not acknowledged, so all recent markers are resent periodically in case they were lost
  * in a Link failure or rejected by a busy store.
  */
-import { COMMAND_KIND } from '../../core/command.ts';
-import { encodeCommand } from '../../core/command-codec.ts';
+import { markCommand } from '../api/mark-command.ts';
 
 export interface Mark {
   readonly conversation: Uint8Array;
@@ -114,20 +113,4 @@ export class MarkMerger {
       if (!mark.isPending && mark.dueMs <= nowMs) this.#merged.delete(conversationId);
     this.#pruneAt = Math.max(REMEMBERED_MAX, 2 * this.#merged.size);
   }
-}
-
-export function markCommand(
-  caller: Uint8Array,
-  conversation: Uint8Array,
-  deliveredThrough: number,
-  readThrough: number,
-): Uint8Array {
-  return encodeCommand({
-    kind: COMMAND_KIND.mark,
-    timeMs: 0,
-    key: conversation,
-    caller,
-    deliveredThrough: Math.max(deliveredThrough, readThrough),
-    readThrough,
-  });
 }

@@ -4,11 +4,12 @@
  * frames that were sent before it, and tokens are not sent while there is a hole.
  */
 import { ParleyError } from '../../core/errors.ts';
-import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from './limits.ts';
+import { CHECK_INTERVAL_MS, TOKEN_INTERVAL_MS } from '../api/limits.ts';
 import { resume, verify, type ResumeCursor, type ResumeSink } from './resume.ts';
-import type { Caller } from './caller.ts';
-import type { Effect, ServerFrame, Surroundings } from './contract.ts';
-import { encodeSyncToken, farther, NOWHERE, type Position } from './sync-token.ts';
+import type { Caller } from '../api/caller.ts';
+import type { ServerFrame, Surroundings } from '../api/contract.ts';
+import type { Effect } from './contract.ts';
+import { encodeSyncToken, farther, NOWHERE, type Position } from '../api/sync-token.ts';
 
 interface ProgressOptions {
   readonly surroundings: Surroundings;

@@ -4,18 +4,32 @@
  */
 import { EMPTY, hex, sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { methodOf, PUBLIC_METHODS, type MethodName } from './method-names.ts';
-import { dispatch, dispatchPublic, isPage, parseReport, type CallOutcome } from './dispatcher.ts';
+import { methodOf, PUBLIC_METHODS, type MethodName } from '../api/method-names.ts';
+import {
+  dispatch,
+  dispatchPublic,
+  isPage,
+  parseReport,
+  type CallOutcome,
+} from '../api/dispatcher.ts';
 import { errorFrame } from './frames-out.ts';
-import * as bounds from './limits.ts';
-import { markCommand, MarkMerger } from './marks.ts';
-import { mediaChanged } from './media-calls.ts';
-import { badField } from './refusals.ts';
-import { inWordsOf, isJudged, judgementOf, tellSender, type Judgement } from './judged-send.ts';
-import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
-import type { Caller, Commit } from './caller.ts';
-import type { ClientFrame, Effect, RowEvent, Surroundings } from './contract.ts';
-import type { Position } from './sync-token.ts';
+import * as bounds from '../api/limits.ts';
+import { MarkMerger } from './marks.ts';
+import { markCommand } from '../api/mark-command.ts';
+import { mediaChanged } from '../api/media-calls.ts';
+import { badField } from '../api/refusals.ts';
+import {
+  inWordsOf,
+  isJudged,
+  judgementOf,
+  tellSender,
+  type Judgement,
+} from '../api/judged-send.ts';
+import { prepareSend, type PreparedSend, type SendRequest } from '../api/send.ts';
+import type { Caller, Commit } from '../api/caller.ts';
+import type { ClientFrame, Surroundings } from '../api/contract.ts';
+import type { Effect, RowEvent } from './contract.ts';
+import type { Position } from '../api/sync-token.ts';
 
 type CallFrame = NonNullable<ClientFrame['call']>;
 type ReceiptFrame = NonNullable<ClientFrame['receipt']>;

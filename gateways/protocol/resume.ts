@@ -3,19 +3,19 @@
  * every five minutes to detect lost pushes.
  */
 import { encodeId } from '../../core/ids.ts';
-import { parseAddress } from './address.ts';
-import { changesSince, stillLeft, viewsOf, type ChangedConversation } from './changes.ts';
+import { parseAddress } from '../api/address.ts';
+import { changesSince, stillLeft, viewsOf, type ChangedConversation } from '../api/changes.ts';
 import {
   CONVERSATIONS_PER_FRAME,
   RESUME_BYTES_MAX,
   RESUME_CURSORS_MAX,
   RESUME_ROWS_MAX,
-} from './limits.ts';
-import { badField } from './refusals.ts';
-import { query, waitForSpace, type Routine } from './routine.ts';
-import type { Caller } from './caller.ts';
-import type { ClientFrame, ServerFrame, Surroundings } from './contract.ts';
-import type { Position } from './sync-token.ts';
+} from '../api/limits.ts';
+import { badField } from '../api/refusals.ts';
+import { query, waitForSpace, type Routine } from '../api/routine.ts';
+import type { Caller } from '../api/caller.ts';
+import type { ClientFrame, ServerFrame, Surroundings } from '../api/contract.ts';
+import type { Position } from '../api/sync-token.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { CatchUpAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 

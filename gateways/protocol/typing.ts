@@ -2,7 +2,7 @@
  * Typing notices. A client may send one every 3 s per conversation. It is delivered to clients that have the
  * conversation in focus, and expires 6 s after the last notice.
  */
-import { TYPING_INTERVAL_MS, TYPING_LAPSE_MS } from './limits.ts';
+import { TYPING_INTERVAL_MS, TYPING_LAPSE_MS } from '../api/limits.ts';
 
 interface Typer {
   readonly conversationId: string;

@@ -7,8 +7,8 @@ import { NO_ID } from '../../core/command.ts';
 import { DELAY_BOUNDS_S, Histogram } from '../../core/histogram.ts';
 import { counter, gauge, type Metered, type MetricSample } from '../../core/observe.ts';
 import { SlowMoments } from '../../core/slow-moments.ts';
-import type { Caller, Commit } from '../protocol/caller.ts';
-import type { ReportedMark, ServiceSeen } from '../protocol/contract.ts';
+import type { Caller, Commit } from '../api/caller.ts';
+import type { ServiceSeen, ReportedMark } from '../api/contract.ts';
 import { Acknowledgements, type Recipient } from './acknowledgements.ts';
 import { RecentHops } from './recent-hops.ts';
 

@@ -1,10 +1,10 @@
 /** Unary methods in JSON, on which the REST routes and the plain API are built. */
 import type { JsonObject } from '../../proto/json-value.ts';
 import { methodNamed, refusalOf } from '../methods.ts';
-import type { Routine } from '../protocol/routine.ts';
+import type { Routine } from '../api/routine.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
-import type { Surroundings } from '../protocol/contract.ts';
-import type { MethodName } from '../protocol/method-names.ts';
+import type { Surroundings } from '../api/contract.ts';
+import type { MethodName } from '../api/method-names.ts';
 import { UnaryCalls, type CallerContext } from '../unary-calls.ts';
 import type { Fields } from './request-input.ts';
 

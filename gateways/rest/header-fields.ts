@@ -3,7 +3,7 @@
  * automatically and openapi.json lists the same ones.
  */
 import { methodNamed } from '../methods.ts';
-import type { MethodName } from '../protocol/method-names.ts';
+import type { MethodName } from '../api/method-names.ts';
 
 /** The request field that If-Match sets. */
 export const CONDITION_FIELD = 'ifMatch';

@@ -7,7 +7,7 @@ import type { JsonObject, JsonValue } from '../../proto/json-value.ts';
 import { EditSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { ErrorInfoSchema } from '../../proto/gen/parley/v1/errors_pb.ts';
 import { methodNamed } from '../methods.ts';
-import { PUBLIC_METHODS } from '../protocol/method-names.ts';
+import { PUBLIC_METHODS } from '../api/method-names.ts';
 import { API_TEXTS } from './api-texts.ts';
 import { CONDITION_FIELD, headerFieldsOf } from './header-fields.ts';
 import { PLAIN_ROW_SCHEMAS, plainAnswerSchema } from './plain/answer-schemas.ts';

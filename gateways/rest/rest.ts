@@ -14,9 +14,9 @@ import {
 } from '../http/exchange.ts';
 import { jsonResponse } from '../http/refusal.ts';
 import type { IdentityPort, MediaPort } from '../ports.ts';
-import type { Surroundings } from '../protocol/contract.ts';
+import type { Surroundings } from '../api/contract.ts';
 import { limitsOf } from '../protocol/frames-out.ts';
-import { admittedBy } from '../protocol/method-names.ts';
+import { admittedBy } from '../api/method-names.ts';
 import type { RoutineRunner } from '../routine-runner.ts';
 import type { CallerContext } from '../unary-calls.ts';
 import { Calls, type CallResult } from './calls.ts';

@@ -1,7 +1,7 @@
 /** The API's routes, generated from the HTTP options in proto/, plus the few that need custom code. */
 import { ParleyError } from '../../core/errors.ts';
 import { METHOD_TABLE } from '../methods.ts';
-import type { MethodName } from '../protocol/method-names.ts';
+import type { MethodName } from '../api/method-names.ts';
 import type { Fields } from './request-input.ts';
 
 export interface Route {

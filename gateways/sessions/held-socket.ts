@@ -4,7 +4,7 @@
  * like a WebSocket's unread bytes, so the same limits apply to a client that stops fetching.
  */
 import { CLOSE_NORMAL } from '../protocol/close-codes.ts';
-import type { ClientFrame } from '../protocol/contract.ts';
+import type { ClientFrame } from '../api/contract.ts';
 import { encodeFrame, undelimited, type Batch, type Format } from '../wire.ts';
 import type { Socket } from '../websocket/socket.ts';
 import { HeldFrames } from './held-frames.ts';

@@ -12,7 +12,7 @@ import {
   type PollRequest,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { refusalOf } from '../methods.ts';
-import { badField } from '../protocol/refusals.ts';
+import { badField } from '../api/refusals.ts';
 import type { Format } from '../wire.ts';
 import type { Fetched } from './held-frames.ts';
 import type { SessionHello } from './sessions.ts';

@@ -6,7 +6,7 @@ import { Admission } from '../http/admission.ts';
 import type { HttpResponse } from '../http/exchange.ts';
 import { HttpEdge } from '../http/http-edge.ts';
 import { LongPoll } from '../long-poll/long-poll.ts';
-import type { ConnectionLimits } from '../protocol/limits.ts';
+import type { ConnectionLimits } from '../api/limits.ts';
 import { Calls } from '../rest/calls.ts';
 import { IncomingHooks } from '../rest/hooks/incoming-hooks.ts';
 import { LostUpgrades } from '../rest/lost-upgrades.ts';

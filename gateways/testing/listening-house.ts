@@ -1,6 +1,6 @@
 /** Helper for HTTP-level tests: the edge listening on a port, with requests sent over the network. */
 import { EdgePort, type PortTls } from '../http/edge-port.ts';
-import type { ConnectionLimits } from '../protocol/limits.ts';
+import type { ConnectionLimits } from '../api/limits.ts';
 import { WsCarrier } from '../websocket/ws-socket.ts';
 import { HttpHouse, type Reply } from './http-house.ts';
 import { bodyOf, headersOf, type RequestOptions } from './http-request.ts';

@@ -5,7 +5,7 @@ import { it } from 'mocha';
 import { encodeId } from '../../core/ids.ts';
 import { codecOf } from '../../proto/codec.ts';
 import { ListConversationsResponseSchema } from '../../proto/gen/parley/client/v1/sync_pb.ts';
-import { AUTH_WARNING_MS } from '../protocol/limits.ts';
+import { AUTH_WARNING_MS } from '../api/limits.ts';
 import type { CarrierHouse } from './carrier-house.ts';
 
 export function liveProtocol(house: CarrierHouse): void {

@@ -2,26 +2,21 @@
  * Test helper: a manually driven client protocol. Each call injects an event and collects the protocol's effects.
  * Routines pause at each request until the test responds.
  */
-import { FEATURES } from '../protocol/offered.ts';
+import { FEATURES } from '../api/offered.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { codecOf } from '../../proto/codec.ts';
 import { ClientFrameSchema } from '../../proto/gen/parley/client/v1/session_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import { methodNamed, refusalOf } from '../methods.ts';
-import type { Caller, Commit } from '../protocol/caller.ts';
-import { type ConnectionLimits } from '../protocol/limits.ts';
+import type { Caller, Commit } from '../api/caller.ts';
+import { type ConnectionLimits } from '../api/limits.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
-import type { Ask, Routine } from '../protocol/routine.ts';
+import type { Ask, Routine } from '../api/routine.ts';
 import { ClientProtocol } from '../protocol/client-protocol.ts';
-import type {
-  ClientFrame,
-  Effect,
-  RowEvent,
-  ServerFrame,
-  Surroundings,
-} from '../protocol/contract.ts';
-import { encodeSyncToken } from '../protocol/sync-token.ts';
+import type { ClientFrame, ServerFrame, Surroundings } from '../api/contract.ts';
+import type { Effect, RowEvent } from '../protocol/contract.ts';
+import { encodeSyncToken } from '../api/sync-token.ts';
 
 const clientFrames = codecOf(ClientFrameSchema);
 const contents = codecOf(ContentSchema);

@@ -14,9 +14,9 @@ import type {
   VerifiedHook,
   UserStatus,
 } from '../ports.ts';
-import type { IdentityMethod } from '../protocol/method-names.ts';
-import type { Caller } from '../protocol/caller.ts';
-import type { ReportedMatter } from '../protocol/routine.ts';
+import type { IdentityMethod } from '../api/method-names.ts';
+import type { Caller } from '../api/caller.ts';
+import type { ReportedMatter } from '../api/routine.ts';
 
 export interface Person extends Caller {
   readonly token: string;

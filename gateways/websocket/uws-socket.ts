@@ -4,7 +4,7 @@
  */
 import type { ClientAddresses } from '../client-addresses.ts';
 import { cannotListen } from '../listening.ts';
-import type { ConnectionLimits } from '../protocol/limits.ts';
+import type { ConnectionLimits } from '../api/limits.ts';
 import { WEBSOCKET_PATH, type Batch, type Format } from '../wire.ts';
 import {
   CARRIER_BYTES_MAX,

@@ -8,7 +8,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Metered } from '../../core/observe.ts';
 import type { SlowMoment } from '../../core/slow-moments.ts';
-import { idsOf, joinIds } from '../../gateways/protocol/changes.ts';
+import { idsOf, joinIds } from '../../gateways/api/changes.ts';
 import { loadOf, type GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import { DecodeError } from '../../proto/decode-error.ts';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { SILENT } from '../../core/observe.ts';
-import { checkDatabase } from '../../services/identity/adapters/database-check.ts';
+import { checkDatabase } from '../../services/database/database-check.ts';
 import { kafkaTargetIn } from '../../services/kafka/kafka-url.ts';
 import { clusterAddresses, hasRole } from '../config.ts';
 import type { Config } from '../config-table.ts';

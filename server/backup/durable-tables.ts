@@ -6,7 +6,7 @@ import {
   MIGRATIONS as EVENTS,
   SCHEMA as EVENTS_SCHEMA,
 } from '../../services/events/event-tables.ts';
-import type { TablesOf } from '../../services/identity/adapters/account-tables.ts';
+import type { TablesOf } from '../../services/database/account-tables.ts';
 import { MIGRATIONS as ACCOUNTS } from '../../services/identity/adapters/pg-stores.ts';
 import {
   MIGRATIONS as WEBHOOKS,

@@ -9,7 +9,7 @@ import type { BackupStore } from '../../services/backup/backup-store.ts';
 import { PART_BYTES, type Backup, type BackupFile } from '../../services/backup/contract.ts';
 import { LineParts } from '../../services/backup/line-parts.ts';
 import { dumpAccounts } from '../../services/identity/adapters/accounts-dump.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
+import { Database } from '../../services/database/database.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { openAccountsDatabase } from '../accounts.ts';
 import { readCluster } from '../cluster.ts';

@@ -13,7 +13,7 @@ import type { BackupStore } from '../../services/backup/backup-store.ts';
 import type { Backup, BackupFile } from '../../services/backup/contract.ts';
 import { linesIn } from '../../services/backup/line-parts.ts';
 import { hasAccounts, loadAccounts } from '../../services/identity/adapters/accounts-dump.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
+import { Database } from '../../services/database/database.ts';
 import { RECORD_KIND, type WalRecord } from '../../storage-engine/contract.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { KeyRing } from '../../storage-engine/key-ring.ts';

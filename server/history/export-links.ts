@@ -3,8 +3,8 @@ import { hkdfSync } from 'node:crypto';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId } from '../../core/ids.ts';
-import type { Database, Statement } from '../../services/identity/adapters/database.ts';
-import { uuidOf } from '../../services/identity/adapters/rows.ts';
+import type { Database, Statement } from '../../services/database/database.ts';
+import { uuidOf } from '../../services/database/rows.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
 import { EXPORT_PATH, type ExportOwner } from './export-calls.ts';
 

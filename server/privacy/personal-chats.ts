@@ -13,8 +13,8 @@ import {
   type UserId,
 } from '../../core/ids.ts';
 import { mediaIdsOf } from '../../core/message-media.ts';
-import type { Commit } from '../../gateways/protocol/caller.ts';
-import { markCommand } from '../../gateways/protocol/marks.ts';
+import type { Commit } from '../../gateways/api/caller.ts';
+import { markCommand } from '../../gateways/api/mark-command.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Member, Message } from '../../proto/gen/parley/v1/types_pb.ts';

@@ -24,7 +24,7 @@ import type {
   OperatorPort,
   TokenVerifier,
 } from '../../gateways/ports.ts';
-import type { ConnectionLimits } from '../../gateways/protocol/limits.ts';
+import type { ConnectionLimits } from '../../gateways/api/limits.ts';
 import { Calls } from '../../gateways/rest/calls.ts';
 import { IncomingHooks } from '../../gateways/rest/hooks/incoming-hooks.ts';
 import { LostUpgrades } from '../../gateways/rest/lost-upgrades.ts';

@@ -13,7 +13,7 @@ import { Gateway } from '../../gateways/gateway.ts';
 import type { GatewayPlace } from '../../gateways/gateway-place.ts';
 import type { MessageJudge, OperatorPort, SearchPort } from '../../gateways/ports.ts';
 import { Origins } from '../../gateways/origins.ts';
-import type { ConnectionLimits } from '../../gateways/protocol/limits.ts';
+import type { ConnectionLimits } from '../../gateways/api/limits.ts';
 import type { Hop } from '../../gateways/quality/recent-hops.ts';
 import type { GatewayAddress } from '../../gateways/rest/gateway-list.ts';
 import { SessionsElsewhere } from '../../gateways/sessions/sessions-elsewhere.ts';

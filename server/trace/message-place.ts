@@ -2,7 +2,7 @@
 import { sameBytes } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { messageIdRaw, parseId, readMessageId, slotOf } from '../../core/ids.ts';
-import { idsOf } from '../../gateways/protocol/changes.ts';
+import { idsOf } from '../../gateways/api/changes.ts';
 import type { Journal } from '../../services/consumers/contract.ts';
 
 interface MessagePlace {

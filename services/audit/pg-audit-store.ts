@@ -6,10 +6,10 @@
 import { createHash } from 'node:crypto';
 import { decodeUuid, encodeUuid, newRawId } from '../../core/ids.ts';
 import { invariant } from '../../core/invariant.ts';
-import type { Database, DatabaseSession, Row, Statement } from '../identity/adapters/database.ts';
-import { inTransaction } from '../identity/adapters/migrate.ts';
-import { bytesIn, textIn, timeIn } from '../identity/adapters/rows.ts';
-import type { Sealer } from '../identity/sealer.ts';
+import type { Database, DatabaseSession, Row, Statement } from '../database/database.ts';
+import { inTransaction } from '../database/migrate.ts';
+import { bytesIn, textIn, timeIn } from '../database/rows.ts';
+import type { Sealer } from '../database/sealer.ts';
 import type { Act, AuditEntry, AuditProof, AuditQuery, AuditStore, TimedAct } from './contract.ts';
 
 /** The encrypted fields of an entry. */

@@ -4,8 +4,8 @@
  * and a new worker takes over some shards from the existing ones.
  */
 import { toParleyError } from '../../core/errors.ts';
-import type { Database, DatabaseSession, Row } from '../identity/adapters/database.ts';
-import { inTransaction, migrate, type Migration } from '../identity/adapters/migrate.ts';
+import type { Database, DatabaseSession, Row } from '../database/database.ts';
+import { inTransaction, migrate, type Migration } from '../database/migrate.ts';
 import { LEASE_MS, NotHeld, type Positions, type ShardPosition } from './contract.ts';
 
 interface SharedPositionsOptions {

@@ -2,9 +2,9 @@
  * The PostgreSQL tables for topics. They store each group's progress under the name that the group chose, and the
  * events that are not in any shard's log.
  */
-import type { Database } from '../identity/adapters/database.ts';
-import { migrate, type Migration } from '../identity/adapters/migrate.ts';
-import { numberIn, textIn, timeIn } from '../identity/adapters/rows.ts';
+import type { Database } from '../database/database.ts';
+import { migrate, type Migration } from '../database/migrate.ts';
+import { numberIn, textIn, timeIn } from '../database/rows.ts';
 import type { GroupPosition } from './contract.ts';
 import { RECORDED_SQL } from './recorded-schema.ts';
 

@@ -1,13 +1,6 @@
 /** Stores files' metadata and references in the accounts database (PostgreSQL). */
-import type { Database, Row, Statement, Value } from '../identity/adapters/database.ts';
-import {
-  idIn,
-  numberIn,
-  optionalTimeIn,
-  textIn,
-  timeIn,
-  uuidOf,
-} from '../identity/adapters/rows.ts';
+import type { Database, Row, Statement, Value } from '../database/database.ts';
+import { idIn, numberIn, optionalTimeIn, textIn, timeIn, uuidOf } from '../database/rows.ts';
 import { decodeUuid, encodeUuid } from '../../core/ids.ts';
 import type { ListedMedia } from './contract.ts';
 import type { NameEncryption } from './name-encryption.ts';

@@ -4,9 +4,9 @@
  * forms.
  */
 import { hkdfSync } from 'node:crypto';
-import type { Database, Row, Statement } from '../identity/adapters/database.ts';
-import { textIn } from '../identity/adapters/rows.ts';
-import { Sealer } from '../identity/sealer.ts';
+import type { Database, Row, Statement } from '../database/database.ts';
+import { textIn } from '../database/rows.ts';
+import { Sealer } from '../database/sealer.ts';
 
 const MARKER = 'encrypted file names';
 const BATCH = 200;

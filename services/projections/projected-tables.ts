@@ -5,10 +5,10 @@
  */
 import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid, type UserId } from '../../core/ids.ts';
-import type { Database, DatabaseSession, Row } from '../identity/adapters/database.ts';
-import { inTransaction } from '../identity/adapters/migrate.ts';
+import type { Database, DatabaseSession, Row } from '../database/database.ts';
+import { inTransaction } from '../database/migrate.ts';
 import { LEASE_MS, NotHeld, type ShardPosition } from '../consumers/contract.ts';
-import { userIdIn, uuidOf } from '../identity/adapters/rows.ts';
+import { userIdIn, uuidOf } from '../database/rows.ts';
 import type { NamedUser, ProjectionStatus, Reached } from './contract.ts';
 import type { ProjectedRows } from './projected-rows.ts';
 import {

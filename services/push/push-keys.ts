@@ -5,8 +5,8 @@
  */
 import { generateVAPIDKeys } from 'web-push';
 import { ParleyError } from '../../core/errors.ts';
-import type { Database } from '../identity/adapters/database.ts';
-import { bytesIn, textIn } from '../identity/adapters/rows.ts';
+import type { Database } from '../database/database.ts';
+import { bytesIn, textIn } from '../database/rows.ts';
 import type { KeyWrap } from '../identity/ports.ts';
 import type { VapidKeys } from './providers/web-push.ts';
 

@@ -3,8 +3,8 @@
  * the attempts and the next due time. The tables also hold unread counts for users with push-enabled devices, so a
  * badge is a single sum. All of this is stored in the accounts' PostgreSQL database, but message content is not.
  */
-import type { Database, DatabaseSession, Row, Value } from '../identity/adapters/database.ts';
-import { migrate } from '../identity/adapters/migrate.ts';
+import type { Database, DatabaseSession, Row, Value } from '../database/database.ts';
+import { migrate } from '../database/migrate.ts';
 import {
   CLEAR_PUSH,
   hasPushToken,
@@ -12,10 +12,10 @@ import {
   pushTokenHashes,
   readPushToken,
 } from '../identity/adapters/push-columns.ts';
-import { numberIn, optionalTimeIn, textIn, timeIn } from '../identity/adapters/rows.ts';
+import { numberIn, optionalTimeIn, textIn, timeIn } from '../database/rows.ts';
 import type { PushPreview, PushProvider, QuietHours } from '../identity/contract.ts';
 import { quietHoursIn } from '../identity/quiet-hours.ts';
-import type { Sealer } from '../identity/sealer.ts';
+import type { Sealer } from '../database/sealer.ts';
 import type { PushKind, PushTarget } from './contract.ts';
 import { RETRACT_DELETED, type Deletion } from './deletions.ts';
 import { MIGRATIONS, SCHEMA } from './push-schema.ts';

@@ -4,7 +4,7 @@
  * before then.
  */
 import { folded } from '../../core/search-words.ts';
-import type { Database } from '../identity/adapters/database.ts';
+import type { Database } from '../database/database.ts';
 import type { FoundPart, PartsScope } from './contract.ts';
 import { foundPartIn, IN_SCOPE, NEWEST_FIRST, scopeValues } from './parts-scope.ts';
 import { SCHEMA } from './search-schema.ts';

@@ -1,8 +1,8 @@
 /** The SQL that limits and orders a search, shared by the current and the legacy index. */
 import { sameBytes } from '../../core/bytes.ts';
 import { decodeUuid, encodeUuid, ID_BYTES, rawIdsIn } from '../../core/ids.ts';
-import type { Row, Value } from '../identity/adapters/database.ts';
-import { timeIn } from '../identity/adapters/rows.ts';
+import type { Row, Value } from '../database/database.ts';
+import { timeIn } from '../database/rows.ts';
 import type { FoundPart, PartsScope } from './contract.ts';
 
 const IN_RANGE = 'conversation_id = any($1::uuid[]) and last_at >= $2 and first_at <= $3';

@@ -1,7 +1,7 @@
 /** Reads and writes the search index in the accounts' PostgreSQL. */
 import { encodeUuid } from '../../core/ids.ts';
-import type { Database, DatabaseSession } from '../identity/adapters/database.ts';
-import { inTransaction, migrate } from '../identity/adapters/migrate.ts';
+import type { Database, DatabaseSession } from '../database/database.ts';
+import { inTransaction, migrate } from '../database/migrate.ts';
 import { filterCondition } from './bloom-filter.ts';
 import {
   BLOCK_ROWS,

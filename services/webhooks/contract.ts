@@ -1,6 +1,6 @@
 /** The webhook types and the dependencies of the webhook sender. */
 import type { TopicEvent } from '../events/contract.ts';
-import type { Sealer } from '../identity/sealer.ts';
+import type { Sealer } from '../database/sealer.ts';
 
 /** A URL that receives the events of selected topics. */
 export interface Webhook {

@@ -1,5 +1,5 @@
 /** The schema for webhook-tables.ts. */
-import type { Migration } from '../identity/adapters/migrate.ts';
+import type { Migration } from '../database/migrate.ts';
 
 export const SCHEMA = 'parley_webhooks';
 export const MIGRATIONS: readonly Migration[] = [

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { truncate } from '../../core/texts.ts';
 import type { TopicEvent } from '../events/contract.ts';
-import type { Database, Row, Value } from '../identity/adapters/database.ts';
-import { migrate } from '../identity/adapters/migrate.ts';
+import type { Database, Row, Value } from '../database/database.ts';
+import { migrate } from '../database/migrate.ts';
 import {
   bytesIn,
   idIn,
@@ -16,9 +16,9 @@ import {
   textIn,
   timeIn,
   uuidOf,
-} from '../identity/adapters/rows.ts';
+} from '../database/rows.ts';
 import type { KeyWrap } from '../identity/ports.ts';
-import { Sealer } from '../identity/sealer.ts';
+import { Sealer } from '../database/sealer.ts';
 import type {
   Answer,
   DeliveryState,

@@ -1,6 +1,6 @@
 /** The findings of `parley doctor`. Disk findings are excluded, because the disk is shared with other programs on the test machine. */
 import { waitFor } from '../../core/testing/wait-for.ts';
-import type { Finding } from '../../tools/operator/findings.ts';
+import type { Finding } from '../../cli/findings.ts';
 
 type Ask = (...args: string[]) => Promise<{ readonly out: string }>;
 

@@ -15,9 +15,9 @@ import type { HttpExchange } from '../../gateways/http/exchange.ts';
 import { protocolOf } from '../../gateways/http/first-bytes.ts';
 import { jsonObjectOf } from '../../gateways/http/json-body.ts';
 import { METHOD_TABLE, methodNamed } from '../../gateways/methods.ts';
-import { parseAddress } from '../../gateways/protocol/address.ts';
-import type { MethodName } from '../../gateways/protocol/method-names.ts';
-import { decodeSyncToken, encodeSyncToken } from '../../gateways/protocol/sync-token.ts';
+import { parseAddress } from '../../gateways/api/address.ts';
+import type { MethodName } from '../../gateways/api/method-names.ts';
+import { decodeSyncToken, encodeSyncToken } from '../../gateways/api/sync-token.ts';
 import { readRequest } from '../../gateways/request-codecs.ts';
 import { etagsIn } from '../../gateways/rest/etags.ts';
 import {

@@ -9,7 +9,7 @@ import { waitFor } from '../../core/testing/wait-for.ts';
 import { openRedis } from '../../server/redis/redis-connection.ts';
 import { diagnoseRedisError } from '../../server/redis/redis-errors.ts';
 import { startTelemetry } from '../../server/telemetry.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
+import { Database } from '../../services/database/database.ts';
 import { OpenIdProvider } from '../../services/identity/adapters/open-id.ts';
 import { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';
 import { kafkaTargetIn } from '../../services/kafka/kafka-url.ts';

@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { freePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { checkDatabase } from '../../services/identity/adapters/database-check.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
-import { migrate } from '../../services/identity/adapters/migrate.ts';
+import { checkDatabase } from '../../services/database/database-check.ts';
+import { Database } from '../../services/database/database.ts';
+import { migrate } from '../../services/database/migrate.ts';
 import { PostgresUnderTest } from '../log-engines/postgres-under-test.ts';
 
 const MIGRATIONS = [{ number: 1, name: 'one', sql: 'create table one ()' }];

@@ -12,8 +12,8 @@ import type {
   TokenVerifier,
   UserStatus,
 } from '../../gateways/ports.ts';
-import type { IdentityMethod } from '../../gateways/protocol/method-names.ts';
-import type { Caller } from '../../gateways/protocol/caller.ts';
+import type { IdentityMethod } from '../../gateways/api/method-names.ts';
+import type { Caller } from '../../gateways/api/caller.ts';
 import type { Chance } from './chance.ts';
 import { WORLD_STARTS_MS, type Scope } from './virtual-time.ts';
 

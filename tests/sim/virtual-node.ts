@@ -14,7 +14,7 @@ import { Store } from '../../broker/runtime/store.ts';
 import type { StoreLimits, StoreStorage } from '../../broker/runtime/store-options.ts';
 import { queryHandlerOf } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
-import type { ConnectionLimits } from '../../gateways/protocol/limits.ts';
+import type { ConnectionLimits } from '../../gateways/api/limits.ts';
 import type { WalListener, WalRecovery } from '../../storage-engine/contract.ts';
 import { KeyRing } from '../../storage-engine/key-ring.ts';
 import { MemoryDisk } from '../../storage-engine/memory-disk.ts';

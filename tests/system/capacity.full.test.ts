@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import type { Plan, Question } from '../../server/capacity/plan.ts';
+import type { Plan, Question } from '../../cli/capacity/plan.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
-import type { Fitting } from '../../server/capacity/this-machine.ts';
+import type { Fitting } from '../../cli/capacity/this-machine.ts';
 
 const PARLEY = fileURLToPath(new URL('../../tools/parley.ts', import.meta.url));
 

@@ -4,8 +4,8 @@ import { after, afterEach, before, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { NotHeld } from '../../services/consumers/contract.ts';
 import { SharedPositions } from '../../services/consumers/shared-positions.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
-import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
+import { Database } from '../../services/database/database.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { IdentityBench } from './identity-bench.ts';
 import { StandingDatabase } from './standing-database.ts';
 

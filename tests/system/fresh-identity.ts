@@ -3,7 +3,7 @@
  * one PostgreSQL, which the first suite starts and the last one stops.
  */
 import { after, before, beforeEach } from 'mocha';
-import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type { PgStores } from '../../services/identity/adapters/pg-stores.ts';
 import type { SignedIn } from '../../services/identity/contract.ts';
 import { IdentityBench, type Node } from './identity-bench.ts';

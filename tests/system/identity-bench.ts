@@ -13,7 +13,7 @@ import { EmbeddedPostgres, type PostgresConnection } from '../../server/embedded
 import { secretWrap } from '../../server/key-wrap.ts';
 import type { Act } from '../../services/audit/contract.ts';
 import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
-import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { PgStores } from '../../services/identity/adapters/pg-stores.ts';
 import type {
   Caller,

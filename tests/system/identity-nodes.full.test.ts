@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
-import { migrate, MIGRATION_LOCK } from '../../services/identity/adapters/migrate.ts';
+import { Database } from '../../services/database/database.ts';
+import { migrate, MIGRATION_LOCK } from '../../services/database/migrate.ts';
 import { MIGRATIONS } from '../../services/identity/adapters/pg-stores.ts';
 import { callerOf } from './identity-bench.ts';
 import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';

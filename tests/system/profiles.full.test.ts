@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import pg from 'pg';
-import { USER_WORDS } from '../../services/identity/adapters/migrations/0002-user-words.ts';
+import { USER_WORDS } from '../../services/database/migrations/0002-user-words.ts';
 import { SEARCH } from '../../services/identity/adapters/pg-accounts.ts';
 import { searchValues } from '../../services/identity/adapters/pg-user-words.ts';
-import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import { newUserId } from '../../services/identity/new-ids.ts';
 import { callerOf } from './identity-bench.ts';
 import { freshIdentity, HOME, PASSWORD } from './fresh-identity.ts';

@@ -12,8 +12,8 @@ import {
   StoredAnswerSchema,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
-import { Database } from '../../services/identity/adapters/database.ts';
-import type { DatabaseTarget } from '../../services/identity/adapters/database-target.ts';
+import { Database } from '../../services/database/database.ts';
+import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type { BrokerJournal } from '../../services/projections/contract.ts';
 import { ProjectedTables } from '../../services/projections/projected-tables.ts';
 import { Projector } from '../../services/projections/projector.ts';

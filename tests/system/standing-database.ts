@@ -1,5 +1,5 @@
 /** A database wrapper for a node that can stall in the middle of a transaction while holding its locks. */
-import { Database, type DatabaseSession } from '../../services/identity/adapters/database.ts';
+import { Database, type DatabaseSession } from '../../services/database/database.ts';
 
 export class StandingDatabase extends Database {
   #beforeCommit = (): Promise<void> => Promise.resolve();

@@ -13,7 +13,7 @@ import {
 } from '../../http/exchange.ts';
 import { readBytes } from '../../http/request-body.ts';
 import type { HookVerifier } from '../../ports.ts';
-import { requireHookCreator } from '../../protocol/delegated-access.ts';
+import { requireHookCreator } from '../../api/delegated-access.ts';
 import type { TokenAttempts } from '../../token-attempts.ts';
 import type { Calls } from '../calls.ts';
 import { idempotencyKeyOf } from '../request-input.ts';

@@ -3,7 +3,7 @@
  * edits and reactions also count as changes. The last message is never newer than the last change, so the scan of that
  * listing can stop as soon as none of the remaining entries can belong on the page.
  */
-import { PAGE_DEFAULT, PAGE_MAX } from '../../protocol/limits.ts';
+import { PAGE_DEFAULT, PAGE_MAX } from '../../api/limits.ts';
 import { listOf, numberOf, objectOf, textOf, type Json } from './columns.ts';
 
 interface PageRequest {

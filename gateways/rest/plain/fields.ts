@@ -1,5 +1,5 @@
 /** Parses the plain API's request fields. Errors use the field names that the caller sent. */
-import { badField, unknownField } from '../../protocol/refusals.ts';
+import { badField, unknownField } from '../../api/refusals.ts';
 import type { Fields } from '../request-input.ts';
 
 /** Throws UNKNOWN_FIELD. */

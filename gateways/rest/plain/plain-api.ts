@@ -4,11 +4,11 @@
  */
 import type { HttpRequest } from '../../http/exchange.ts';
 import type { IdentityPort, MediaPort } from '../../ports.ts';
-import { mayRead } from '../../protocol/bots.ts';
-import type { Surroundings } from '../../protocol/contract.ts';
-import { mustBeOffered } from '../../protocol/offered.ts';
-import { STATUSES } from '../../protocol/presence-calls.ts';
-import { badField, oneOf } from '../../protocol/refusals.ts';
+import { mayRead } from '../../api/bots.ts';
+import type { Surroundings } from '../../api/contract.ts';
+import { mustBeOffered } from '../../api/offered.ts';
+import { STATUSES } from '../../api/presence-calls.ts';
+import { badField, oneOf } from '../../api/refusals.ts';
 import { callerOf, type CallerContext } from '../../unary-calls.ts';
 import type { Calls } from '../calls.ts';
 import type { Fields } from '../request-input.ts';

@@ -2,10 +2,10 @@
 import { ByteReader, ByteWriter } from '../../../core/bytes.ts';
 import { ParleyError } from '../../../core/errors.ts';
 import { encodeId, messageSequence, parseId } from '../../../core/ids.ts';
-import { MARKS_PER_REPORT_MAX } from '../../protocol/limits.ts';
-import { badField, oneOf } from '../../protocol/refusals.ts';
-import type { Surroundings } from '../../protocol/contract.ts';
-import { base64Url, fromBase64Url } from '../../protocol/sync-token.ts';
+import { MARKS_PER_REPORT_MAX } from '../../api/limits.ts';
+import { badField, oneOf } from '../../api/refusals.ts';
+import type { Surroundings } from '../../api/contract.ts';
+import { base64Url, fromBase64Url } from '../../api/sync-token.ts';
 import type { HttpHeaders } from '../../http/exchange.ts';
 import { callerOf, type CallerContext } from '../../unary-calls.ts';
 import type { Calls } from '../calls.ts';

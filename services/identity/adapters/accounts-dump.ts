@@ -7,9 +7,9 @@
  * - R {…}: a row as JSON, which PostgreSQL converts back to the column types
  */
 import { ParleyError } from '../../../core/errors.ts';
-import { tablesOf, type TablesOf } from './account-tables.ts';
-import type { Database, DatabaseSession } from './database.ts';
-import { ANY_SILENCE, inTransaction, migrate } from './migrate.ts';
+import { tablesOf, type TablesOf } from '../../database/account-tables.ts';
+import type { Database, DatabaseSession } from '../../database/database.ts';
+import { ANY_SILENCE, inTransaction, migrate } from '../../database/migrate.ts';
 
 /** A row can be a few hundred KiB. */
 const ROWS_AT_ONCE = 200;

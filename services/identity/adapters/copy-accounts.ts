@@ -1,8 +1,8 @@
 /** Copies all accounts from one database to another database that has no accounts. Sessions and tokens remain valid. */
 import { ParleyError } from '../../../core/errors.ts';
-import { tablesOf } from './account-tables.ts';
-import type { Database, DatabaseSession } from './database.ts';
-import { ANY_SILENCE, inTransaction } from './migrate.ts';
+import { tablesOf } from '../../database/account-tables.ts';
+import type { Database, DatabaseSession } from '../../database/database.ts';
+import { ANY_SILENCE, inTransaction } from '../../database/migrate.ts';
 import { MIGRATIONS } from './pg-stores.ts';
 
 /** A row can be a few hundred KiB. */

@@ -5,10 +5,10 @@
  */
 import { invariant } from '../../../core/invariant.ts';
 import { isFound, queryWords } from '../../../core/search-words.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Row, Value } from './database.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Row, Value } from '../../database/database.ts';
 import { searchText, searchWords } from './pg-user-words.ts';
-import { textIn } from './rows.ts';
+import { textIn } from '../../database/rows.ts';
 
 export interface ShownNames {
   readonly username: string;

@@ -8,7 +8,7 @@ import {
   type Row,
   type Statement,
   type Value,
-} from './database.ts';
+} from '../../database/database.ts';
 import {
   clearForm,
   NAME_COLUMNS,
@@ -31,7 +31,7 @@ import {
   timeIn,
   userIdIn,
   uuidOf,
-} from './rows.ts';
+} from '../../database/rows.ts';
 
 const COLUMNS = `user_id, username, sealed, password_hash, kind, display_name, picture_media_id,
   profile_pic_url, status, status_text, reads_privacy, last_seen_privacy, created_at, updated_at,

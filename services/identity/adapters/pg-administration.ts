@@ -10,13 +10,21 @@ import type {
 } from '../administration-store.ts';
 import type { ServiceToken, UserRole } from '../contract.ts';
 import type { ListedSession } from '../ports.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
 import { namesIn, queryHashes, usernameKey } from './names-form.ts';
 import { tokenOf, TOKEN_COLUMNS } from './pg-secrets.ts';
 import { listedSessionOf } from './pg-sessions.ts';
 import { hasInName } from './pg-user-words.ts';
-import { numberIn, oneOfIn, optionalTimeIn, textIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import {
+  numberIn,
+  oneOfIn,
+  optionalTimeIn,
+  textIn,
+  timeIn,
+  userIdIn,
+  uuidOf,
+} from '../../database/rows.ts';
 
 const COUNT: Statement = {
   name: 'admin_users_count',

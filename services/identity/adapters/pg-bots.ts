@@ -1,8 +1,8 @@
 /** Stores bots in PostgreSQL, alongside their accounts. */
 import type { UserId } from '../../../core/ids.ts';
 import type { BotAddress, BotStore, BotTokenRow, CountedBot, FoundBotToken } from '../bot-store.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
 import {
   bytesIn,
   deviceIdIn,
@@ -13,7 +13,7 @@ import {
   timeIn,
   userIdIn,
   uuidOf,
-} from './rows.ts';
+} from '../../database/rows.ts';
 
 const COLUMNS = `t.user_id, t.device_id, t.session_id, t.scope, t.conversation_id, t.creator_id,
   t.created_at`;

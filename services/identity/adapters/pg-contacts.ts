@@ -5,9 +5,9 @@
 import type { UserId } from '../../../core/ids.ts';
 import type { ContactChange } from '../contract.ts';
 import type { ContactsAsked, ContactStore, KeyedContact } from '../ports.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
-import { bytesIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import { bytesIn, timeIn, userIdIn, uuidOf } from '../../database/rows.ts';
 
 const COLUMNS = 'owner_id, pair_key, sealed, changed_at';
 

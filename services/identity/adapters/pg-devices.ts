@@ -1,8 +1,8 @@
 /** Devices in PostgreSQL. */
 import type { DeviceId, UserId } from '../../../core/ids.ts';
 import type { DeviceRow, DeviceStore } from '../ports.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement, Value } from './database.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement, Value } from '../../database/database.ts';
 import { deviceForm, deviceNamesIn } from './names-form.ts';
 import {
   CLEAR_PUSH,
@@ -22,7 +22,7 @@ import {
   timeIn,
   userIdIn,
   uuidOf,
-} from './rows.ts';
+} from '../../database/rows.ts';
 import type { Sealing } from './sealing.ts';
 
 const COLUMNS = `device_id, user_id, name, platform, sealed, created_at, updated_at, last_seen_at,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { DatabaseSession } from './database.ts';
+import type { DatabaseSession } from '../../database/database.ts';
 import { ownTables } from './pg-erasures.ts';
 
 describe('tables that are rewritten when an account is erased', () => {

@@ -7,11 +7,19 @@ import {
   type ErasureStore,
   type HeldName,
 } from '../erasure-store.ts';
-import { tablesOf } from './account-tables.ts';
-import type { Database, DatabaseSession, Row, Statement } from './database.ts';
-import { inTransaction, type Migration } from './migrate.ts';
+import { tablesOf } from '../../database/account-tables.ts';
+import type { Database, DatabaseSession, Row, Statement } from '../../database/database.ts';
+import { inTransaction, type Migration } from '../../database/migrate.ts';
 import { namesIn, sealedForm, usernameKey } from './names-form.ts';
-import { numberIn, oneOfIn, optionalTimeIn, textIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import {
+  numberIn,
+  oneOfIn,
+  optionalTimeIn,
+  textIn,
+  timeIn,
+  userIdIn,
+  uuidOf,
+} from '../../database/rows.ts';
 import type { Sealing } from './sealing.ts';
 
 const COLUMNS =

@@ -1,10 +1,18 @@
 /** Stores 2FA factors and recovery codes in PostgreSQL. Factor secrets are encrypted, and codes are stored as keyed hashes. */
 import { ParleyError } from '../../../core/errors.ts';
 import type { UserId } from '../../../core/ids.ts';
-import type { Sealer } from '../sealer.ts';
+import type { Sealer } from '../../database/sealer.ts';
 import type { FactorRow, FactorStore } from '../sign-in/factor-store.ts';
-import type { Database, Row, Statement } from './database.ts';
-import { bytesIn, numberIn, optionalTimeIn, textIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import {
+  bytesIn,
+  numberIn,
+  optionalTimeIn,
+  textIn,
+  timeIn,
+  userIdIn,
+  uuidOf,
+} from '../../database/rows.ts';
 
 const COLUMNS = 'factor_id, user_id, sealed, counter, created_at, used_at, needs_password';
 const LIST: Statement = {

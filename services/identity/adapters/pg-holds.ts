@@ -4,10 +4,10 @@ import { readU53, sameBytes, viewOf, writeU53 } from '../../../core/bytes.ts';
 import { decodeId, decodeUuid, encodeId, encodeUuid, ID_BYTES } from '../../../core/ids.ts';
 import { invariant } from '../../../core/invariant.ts';
 import type { HeldIds, HoldingLog, HoldRow, HoldStore } from '../hold-store.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
-import { inTransaction } from './migrate.ts';
-import { bytesIn, textIn, timeIn, uuidOf } from './rows.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import { inTransaction } from '../../database/migrate.ts';
+import { bytesIn, textIn, timeIn, uuidOf } from '../../database/rows.ts';
 
 const ADD: Statement = {
   name: 'holds_add',

@@ -2,9 +2,9 @@
 import type { UserId } from '../../../core/ids.ts';
 import type { AccountKeys, ClaimedPackage } from '../key-forms.ts';
 import type { KeysAsked, KeysPut, PublicKeyStore } from '../key-stores.ts';
-import type { Database, DatabaseSession, Statement } from './database.ts';
-import { inTransaction } from './migrate.ts';
-import { bytesIn, numberIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import type { Database, DatabaseSession, Statement } from '../../database/database.ts';
+import { inTransaction } from '../../database/migrate.ts';
+import { bytesIn, numberIn, timeIn, userIdIn, uuidOf } from '../../database/rows.ts';
 
 /** Locks the row until the transaction ends, which serializes key uploads from two devices. */
 const PUT_KEY = `insert into account_keys as known (user_id, account_key, last_package, since_at)

@@ -3,9 +3,9 @@ import { ParleyError } from '../../../core/errors.ts';
 import { decodeId } from '../../../core/ids.ts';
 import type { MadeReport } from '../contract.ts';
 import type { NewReport, ReportAct, ReportRow, ReportStore } from '../report-store.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
-import { bytesIn, idIn, optionalTimeIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import { bytesIn, idIn, optionalTimeIn, timeIn, userIdIn, uuidOf } from '../../database/rows.ts';
 
 const COLUMNS = 'report_id, reporter_id, sealed, created_at, closed_at';
 

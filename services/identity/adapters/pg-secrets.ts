@@ -1,8 +1,8 @@
 /** Wrapped keys and service tokens in PostgreSQL. */
 import { SERVICE_SCOPES, type ServiceToken } from '../contract.ts';
 import type { KeyStore, ServiceTokenStore, StoredKey } from '../ports.ts';
-import type { Database, Row, Statement } from './database.ts';
-import { bytesIn, oneOfIn, optionalTimeIn, textIn, timeIn } from './rows.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import { bytesIn, oneOfIn, optionalTimeIn, textIn, timeIn } from '../../database/rows.ts';
 
 const LIST_KEYS: Statement = {
   name: 'identity_keys_list',

@@ -5,10 +5,17 @@
 import type { SessionId, UserId } from '../../../core/ids.ts';
 import type { Revocation } from '../contract.ts';
 import type { ListedSession, RevokeMatch, Rotation, SessionRow, SessionStore } from '../ports.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
 import { deviceNamesIn } from './names-form.ts';
-import { deviceIdIn, numberIn, sessionIdIn, timeIn, userIdIn, uuidOf } from './rows.ts';
+import {
+  deviceIdIn,
+  numberIn,
+  sessionIdIn,
+  timeIn,
+  userIdIn,
+  uuidOf,
+} from '../../database/rows.ts';
 
 const COLUMNS = `session_id, user_id, device_id, refresh_count, rotated_at, refresh_expires_at,
   expires_at, created_at, last_seen_at, revoked_at`;

@@ -1,6 +1,6 @@
 /** Uses PostgreSQL to store the cluster-wide settings that apply without a restart. server/live/ interprets them. */
-import type { Database, Row, Statement } from './database.ts';
-import { textIn, timeIn } from './rows.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import { textIn, timeIn } from '../../database/rows.ts';
 
 export interface SetValue {
   /** The environment variable name. */

@@ -1,11 +1,11 @@
 /** Stores sign-in steps and provider accounts in PostgreSQL. */
 import type { UserId } from '../../../core/ids.ts';
-import type { Sealer } from '../sealer.ts';
+import type { Sealer } from '../../database/sealer.ts';
 import { foldedEmail } from '../sign-in/email.ts';
 import type { SignInStore } from '../sign-in/sign-in-store.ts';
-import type { Database, Statement } from './database.ts';
-import { inTransaction } from './migrate.ts';
-import { bytesIn, userIdIn, uuidOf } from './rows.ts';
+import type { Database, Statement } from '../../database/database.ts';
+import { inTransaction } from '../../database/migrate.ts';
+import { bytesIn, userIdIn, uuidOf } from '../../database/rows.ts';
 
 const INSERT_STEP: Statement = {
   name: 'sign_in_steps_insert',

@@ -4,7 +4,7 @@
  */
 import { withTwo } from '../../../core/message-words.ts';
 import { folded, nameParts, queryWords } from '../../../core/search-words.ts';
-import type { Value } from './database.ts';
+import type { Value } from '../../database/database.ts';
 
 interface Names {
   readonly username: string;

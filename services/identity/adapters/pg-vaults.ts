@@ -1,8 +1,8 @@
 /** Stores vaults in PostgreSQL. A deleted entry is kept as an empty entry, so that its version numbers are never reused. */
 import type { VaultEntry } from '../key-forms.ts';
 import type { EntriesAsked, EntryPut, VaultStore } from '../key-stores.ts';
-import type { Database, Statement, Value } from './database.ts';
-import { bytesIn, numberIn, textIn, uuidOf } from './rows.ts';
+import type { Database, Statement, Value } from '../../database/database.ts';
+import { bytesIn, numberIn, textIn, uuidOf } from '../../database/rows.ts';
 
 /** The overhead charged per entry, so that a vault cannot hold an unlimited number of empty entries. */
 const ENTRY_BYTES = 256;

@@ -3,9 +3,9 @@
  * it, and encrypted in `push_sealed` from then on. A row in `backfills` switches all nodes to the encrypted form.
  */
 import { createHash } from 'node:crypto';
-import type { Sealer } from '../sealer.ts';
-import type { Database, Row, Statement } from './database.ts';
-import { textIn } from './rows.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, Row, Statement } from '../../database/database.ts';
+import { textIn } from '../../database/rows.ts';
 
 /**
  * The session that registered the token of device `d`. Null if the row was last written by an older version, because

@@ -1,8 +1,8 @@
 /** Refolds the names of existing accounts after an upgrade changes how names are folded for search. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Database, DatabaseSession, Value } from './database.ts';
-import { inTransaction } from './migrate.ts';
+import type { Database, DatabaseSession, Value } from '../../database/database.ts';
+import { inTransaction } from '../../database/migrate.ts';
 import { searchText, searchWords } from './pg-user-words.ts';
 
 /** Rename this whenever the folding changes, so that all names are folded again. */

@@ -4,12 +4,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toParleyError } from '../../../core/errors.ts';
-import type { Sealer } from '../sealer.ts';
-import type { Database, DatabaseSession, Row } from './database.ts';
-import { inTransaction } from './migrate.ts';
+import type { Sealer } from '../../database/sealer.ts';
+import type { Database, DatabaseSession, Row } from '../../database/database.ts';
+import { inTransaction } from '../../database/migrate.ts';
 import { deviceForm, deviceNamesIn, NAME_COLUMNS, namesIn, sealedForm } from './names-form.ts';
 import { encryptedPushColumns } from './push-columns.ts';
-import { textIn } from './rows.ts';
+import { textIn } from '../../database/rows.ts';
 
 /** Batches are small because each account requires about 50 keyed hashes, which block other work in this process. */
 const BATCH = 100;

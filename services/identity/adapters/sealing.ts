@@ -6,10 +6,10 @@
 import { randomBytes } from 'node:crypto';
 import { ParleyError } from '../../../core/errors.ts';
 import type { KeyWrap } from '../ports.ts';
-import { Sealer } from '../sealer.ts';
-import type { Database, Statement } from './database.ts';
-import { inTransaction } from './migrate.ts';
-import { bytesIn } from './rows.ts';
+import { Sealer } from '../../database/sealer.ts';
+import type { Database, Statement } from '../../database/database.ts';
+import { inTransaction } from '../../database/migrate.ts';
+import { bytesIn } from '../../database/rows.ts';
 
 const MODE = 'sealed names';
 const KEY_ID = 'names-1';

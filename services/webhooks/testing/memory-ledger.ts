@@ -1,6 +1,6 @@
 /** In-memory webhooks and deliveries, mirroring the PostgreSQL tables in webhook-tables.ts. */
 import type { TopicEvent } from '../../events/contract.ts';
-import { Sealer } from '../../identity/sealer.ts';
+import { Sealer } from '../../database/sealer.ts';
 import type { DueDelivery, KeyedWebhook, Outcome, WebhookLedger } from '../contract.ts';
 
 type Waiting = DueDelivery & { readonly dueMs: number };

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 export const ROOT: string = fileURLToPath(new URL('../../..', import.meta.url));
 
 const NOT_SERVER =
-  /^(node_modules|dist|data|clients|tests|testing|bench|conformance|tools|docs|gen)$|\.test\.ts$/;
+  /^(node_modules|dist|data|clients|tests|testing|bench|conformance|cli|tools|docs|gen)$|\.test\.ts$/;
 
 export function readServerSources(): readonly string[] {
   const exclude = (path: string): boolean => NOT_SERVER.test(basename(path));

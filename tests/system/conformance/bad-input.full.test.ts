@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { before, describe, it } from 'mocha';
 import { decodeId, encodeId, groupConversationRaw, newRawId } from '../../../core/ids.ts';
 import { methodNamed } from '../../../gateways/methods.ts';
-import type { MethodName } from '../../../gateways/protocol/method-names.ts';
+import type { MethodName } from '../../../gateways/api/method-names.ts';
 import { people } from './accounts.ts';
 import {
   CARRIERS,

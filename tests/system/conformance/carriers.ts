@@ -13,7 +13,7 @@ import type * as sync from '../../../proto/gen/parley/client/v1/sync_pb.ts';
 import type * as users from '../../../proto/gen/parley/client/v1/users_pb.ts';
 import type { Conversation, User } from '../../../proto/gen/parley/v1/types_pb.ts';
 import { methodNamed } from '../../../gateways/methods.ts';
-import type { MethodName } from '../../../gateways/protocol/method-names.ts';
+import type { MethodName } from '../../../gateways/api/method-names.ts';
 import { TestClient, type Down } from '../../../gateways/testing/test-client.ts';
 import type { Account } from './accounts.ts';
 

@@ -6,7 +6,7 @@ import { codecOf } from '../../../proto/codec.ts';
 import { ClientFrameSchema } from '../../../proto/gen/parley/client/v1/session_pb.ts';
 import { methodNamed } from '../../../gateways/methods.ts';
 import { delimited } from '../../../gateways/wire.ts';
-import type { MethodName } from '../../../gateways/protocol/method-names.ts';
+import type { MethodName } from '../../../gateways/api/method-names.ts';
 import { connect, restCall, type RestAnswer } from './carriers.ts';
 
 type Json = Record<string, unknown>;

@@ -1,0 +1,116 @@
+/** Shared helpers for operator commands: settings, the server connection, and paginated lists. */
+import { readFileSync } from 'node:fs';
+import { InvalidArgumentError, type Command } from 'commander';
+import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import { withAdmin } from '../server/admin/admin-client.ts';
+import { loadConfig, type Config } from '../server/config.ts';
+import { settingsBeside } from '../server/settings-file.ts';
+import { json, out, say } from './output.ts';
+
+export interface JsonOption {
+  readonly json?: boolean;
+}
+
+export interface ListOptions extends JsonOption {
+  /** If undefined, there is no limit. */
+  readonly limit?: number;
+  readonly after?: string;
+}
+
+export interface ListRequest {
+  readonly after: string;
+  readonly limit: number;
+}
+
+const LIMIT = 100;
+const LIMIT_MAX = 1_000_000;
+
+/** Calls the server that uses the data directory. If no server is running, does the work in this process. */
+export function ask<T>(command: Command, work: (admin: AdminCalls) => Promise<T>): Promise<T> {
+  return withAdmin(settingsOf(command), work);
+}
+
+export function settingsOf(command: Command): Config {
+  const { dataDir }: { dataDir?: string } = command.optsWithGlobals();
+  const flags = dataDir === undefined ? [] : ['--data-dir', dataDir];
+  const { config } = loadConfig({
+    flags,
+    env: process.env,
+    workingDir: process.cwd(),
+    readText: (path) => readFileSync(path, 'utf8'),
+    settingsBeside,
+  });
+  return config;
+}
+
+/** Prints the result as JSON for scripts, or as human-readable text. */
+export function tell({ json: isJson }: JsonOption, answer: unknown, inWords: () => void): void {
+  if (isJson === true) out(json(answer));
+  else inWords();
+}
+
+export function withJson(command: Command): Command {
+  return command.option('--json', 'print the result as one line of JSON');
+}
+
+/** `key` is the name of the `--after` argument, as shown in the help. */
+export function listCommand(command: Command, key: string): Command {
+  return command
+    .option('--limit <count>', 'maximum number of results', wholeNumber, LIMIT)
+    .option(`--after <${key}>`, 'list results after this cursor')
+    .option('--json', 'print the result as a JSON array');
+}
+
+/** Fetches pages until the limit is reached, and prints a note if there are more items. */
+export async function listAll<T>(
+  { limit = Infinity, after = '' }: ListOptions,
+  page: (
+    request: ListRequest,
+  ) => Promise<{ readonly items: readonly T[]; readonly hasMore: boolean }>,
+  keyOf: (item: T) => string,
+): Promise<readonly T[]> {
+  const found: T[] = [];
+  let last = after;
+  for (;;) {
+    const wanted = limit - found.length;
+    const { items, hasMore } = await page({
+      after: last,
+      limit: Number.isFinite(wanted) ? wanted : 0,
+    });
+    found.push(...items);
+    const newest = items.at(-1);
+    if (newest === undefined || !hasMore) return found;
+    last = keyOf(newest);
+    if (found.length < limit) continue;
+    say(`More results are available. Continue with --after ${last}`);
+    return found;
+  }
+}
+
+/** Parses a node or shard number. */
+export function smallNumber(text: string): number {
+  if (/^\d{1,3}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Expected a number, as shown by the list commands.');
+}
+
+export function wholeNumber(text: string): number {
+  const number = /^\d{1,7}$/.test(text) ? Number(text) : 0;
+  if (number >= 1 && number <= LIMIT_MAX) return number;
+  throw new InvalidArgumentError(`Expected a whole number from 1 to ${LIMIT_MAX}.`);
+}
+
+const AGO = /^(\d{1,5})([mhd])$/;
+const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
+const DAY_OR_TIME = /^\d{4}-\d{2}-\d{2}(T\d{2}:\d{2}|$)/;
+
+/** Parses an absolute or relative time. */
+export function timeIn(text: string): number {
+  const [, count, unit] = AGO.exec(text) ?? [];
+  if (unit === 'm' || unit === 'h' || unit === 'd')
+    return Date.now() - Number(count) * UNIT_MS[unit];
+  const timeMs = DAY_OR_TIME.test(text) ? Date.parse(text) : Number.NaN;
+  if (timeMs > 0) return timeMs;
+  throw new InvalidArgumentError(
+    'Expected a time such as 2030-01-31T08:00Z, or 12h for 12 hours ago.',
+  );
+}

@@ -1,0 +1,172 @@
+/** `parley audit …`: shows the audit log. */
+import { once } from 'node:events';
+import { Command, Option } from 'commander';
+import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import { ask, listAll, listCommand, tell, timeIn, withJson } from './asking.ts';
+import type { JsonOption, ListOptions } from './asking.ts';
+import { json, out, say, secondOf, table } from './output.ts';
+import { csvLine, CSV_START } from './spreadsheet.ts';
+
+interface Filters {
+  readonly by?: string;
+  readonly about?: string;
+  readonly act?: string;
+  readonly since?: number;
+  readonly until?: number;
+}
+
+type Entry = Awaited<ReturnType<AdminCalls['listAudit']>>['entries'][number];
+
+const EXIT_FAULT = 1;
+
+export function auditCommand(): Command {
+  const audit = new Command('audit').description('view, export and verify the audit log');
+  audit.addCommand(list());
+  audit.addCommand(exported());
+  audit.addCommand(verify());
+  return audit;
+}
+
+function filtered(command: Command): Command {
+  return command
+    .option('--by <who>', 'filter by actor: a user, service token or operating system user')
+    .option('--about <whom>', 'filter by target: a user or the ID of another object')
+    .option(
+      '--act <act>',
+      'filter by action, such as sign-in.failed or admin.disable-user, or by prefix, such as sign-in',
+    )
+    .option(
+      '--since <time>',
+      'start time, absolute (2030-01-31T08:00Z) or relative (90m, 12h, 7d)',
+      timeIn,
+    )
+    .option('--until <time>', 'end time, in the same format as --since', timeIn);
+}
+
+function askedBy({ by = '', about = '', act = '', since = 0, until = 0 }: Filters): {
+  readonly [name: string]: string | number;
+} {
+  return { by, about, act, sinceTimeMs: since, untilTimeMs: until };
+}
+
+function list(): Command {
+  const command = filtered(new Command('list').description('list audit log entries, newest first'));
+  return listCommand(command, 'entry').action(async (options: ListOptions & Filters) => {
+    const asked = askedBy(options);
+    const entries = await ask(command, (admin) =>
+      listAll(
+        options,
+        async (page) => {
+          const answer = await admin.listAudit({ ...asked, ...page });
+          return { items: answer.entries, hasMore: answer.hasMore };
+        },
+        ({ entryId }) => entryId,
+      ),
+    );
+    tell(options, entries, () => {
+      if (entries.length === 0) return say('No matching audit log entries.');
+      const rows = entries.map((one) => [
+        secondOf(one.timeMs),
+        one.act,
+        one.outcome,
+        one.byName || one.by,
+        one.from,
+        one.aboutName || one.about,
+        inWords(one.details),
+      ]);
+      out(table(['TIME (UTC)', 'ACT', 'OUTCOME', 'BY', 'FROM', 'ABOUT', 'DETAILS'], rows));
+    });
+  });
+}
+
+function exported(): Command {
+  const command = filtered(
+    new Command('export').description(
+      'write all matching entries to standard output, newest first',
+    ),
+  ).addOption(
+    new Option('--format <format>', 'output format: csv or jsonl (one JSON object per line)')
+      .choices(['csv', 'jsonl'])
+      .default('csv'),
+  );
+  return command.action(async ({ format, ...filters }: Filters & { format: 'csv' | 'jsonl' }) => {
+    const asked = askedBy(filters);
+    const lineOf = format === 'csv' ? rowOf : (entry: Entry): string => `${json(told(entry))}\n`;
+    if (format === 'csv') await write(CSV_START + csvLine(COLUMNS.map(([title]) => title)));
+    const count = await ask(command, async (admin) => {
+      for (let after = '', written = 0; ; ) {
+        const { entries, hasMore } = await admin.listAudit({ ...asked, after });
+        await write(entries.map(lineOf).join(''));
+        written += entries.length;
+        after = entries.at(-1)?.entryId ?? '';
+        if (!hasMore) return written;
+      }
+    });
+    say(`${entriesOf(count)}.`);
+  });
+}
+
+function verify(): Command {
+  const command = new Command('verify')
+    .description('verify that no entry has been modified or removed')
+    .option('--holds <hash>', 'also verify that the log still contains the entry with this hash');
+  return withJson(command).action(
+    async ({ holds, ...options }: JsonOption & { holds?: string }) => {
+      const proof = await ask(command, async (admin) => {
+        const kept = holds === undefined ? { fault: '' } : await admin.verifyAudit({ holds });
+        for (let after = '', entries = 0; ; ) {
+          const part = await admin.verifyAudit({ after });
+          entries += part.entries;
+          after = part.last;
+          const fault = part.fault || (part.hasMore ? '' : kept.fault);
+          if (fault !== '' || !part.hasMore) return { entries, fault, hash: part.hash };
+        }
+      });
+      if (proof.fault !== '') process.exitCode = EXIT_FAULT;
+      tell(options, proof, () => {
+        if (proof.fault !== '') return say(`The audit log has been modified: ${proof.fault}.`);
+        if (proof.hash !== '') out(proof.hash);
+        say(
+          `${entriesOf(proof.entries)} verified. Store this hash elsewhere, and run "audit verify --holds <hash>" later to check that its entry still exists.`,
+        );
+      });
+    },
+  );
+}
+
+function entriesOf(count: number): string {
+  return count === 1 ? '1 entry' : `${count} entries`;
+}
+
+const COLUMNS: readonly (readonly [title: string, of: (entry: Entry) => string])[] = [
+  ['time (UTC)', ({ timeMs }) => secondOf(timeMs)],
+  ['act', ({ act }) => act],
+  ['outcome', ({ outcome }) => outcome],
+  ['by', ({ byName, by }) => byName || by],
+  ['from', ({ from }) => from],
+  ['about', ({ aboutName, about }) => aboutName || about],
+  ['details', ({ details }) => inWords(details)],
+  ['by id', ({ by }) => by],
+  ['about id', ({ about }) => about],
+  ['entry', ({ entryId }) => entryId],
+];
+
+/** `{"role":"admin"}` → role admin */
+function inWords(details: string): string {
+  return Object.entries(JSON.parse(details) as Record<string, unknown>)
+    .map(([name, value]) => `${name} ${Array.isArray(value) ? value.join(' ') : String(value)}`)
+    .join(', ');
+}
+
+function rowOf(entry: Entry): string {
+  return csvLine(COLUMNS.map(([, of]) => of(entry)));
+}
+
+function told({ details, timeMs, ...entry }: Entry): object {
+  return { time: new Date(timeMs).toISOString(), ...entry, details: JSON.parse(details) as object };
+}
+
+/** Waits if the reader is slower than the writer. */
+async function write(text: string): Promise<void> {
+  if (!process.stdout.write(text)) await once(process.stdout, 'drain');
+}

@@ -1,0 +1,267 @@
+/** `parley backup …` and `parley restore`. */
+import { constants, setPriority } from 'node:os';
+import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Command, InvalidArgumentError } from 'commander';
+import { ParleyError } from '../core/errors.ts';
+import { codecOf, type Plain } from '../proto/codec.ts';
+import type * as pb from '../proto/gen/parley/admin/v1/backup_pb.ts';
+import { BackupSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
+import type { BackupStore } from '../services/backup/backup-store.ts';
+import type { Backup, BackupTest } from '../services/backup/contract.ts';
+import { withKey } from '../services/backup/place-of.ts';
+import type { Config } from '../server/config.ts';
+import { createLogger } from '../server/log.ts';
+import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
+import { counted, momentOf, out, say, sizeOf, table } from './output.ts';
+import { Progress } from './progress.ts';
+
+const EXIT_FAILED = 1;
+const MB = 1e6;
+const LOOK_MS = 300;
+const PLACE =
+  'a directory or a bucket URL such as https://KEY:SECRET@host/bucket/folder (default: PARLEY_BACKUP_TO)';
+
+export function backupCommand(): Command {
+  const backup = new Command('backup').description(
+    'back up a running server, and test or restore backups',
+  );
+  backup.addCommand(make());
+  backup.addCommand(list());
+  backup.addCommand(test());
+  return backup;
+}
+
+function make(): Command {
+  const command = new Command('to')
+    .description('create an incremental backup')
+    .argument('[place]', PLACE, '');
+  return withJson(command).action(async (given: string, options: JsonOption) => {
+    const { backup, place } = await done(command, given, 'make');
+    tell(options, backup, () => {
+      const { files, bytes, newBytes, users, timeMs } = backup;
+      const people = users < 0 ? 'without accounts' : counted(users, 'account');
+      say(
+        `Backup of ${momentOf(timeMs)} in ${place}: ${counted(files, 'file')}, ${sizeOf(bytes)} (${sizeOf(newBytes)} new), ${people}. Keep a copy of the key file elsewhere: without it the backup cannot be read.`,
+      );
+    });
+  });
+}
+
+function test(): Command {
+  const command = new Command('test')
+    .description('restore the latest backup temporarily and compare it with the running server')
+    .argument('[place]', PLACE, '');
+  return withJson(command).action(async (given: string, options: JsonOption) => {
+    const { backup } = await done(command, given, 'test');
+    if (backup.test?.fault !== '') process.exitCode = EXIT_FAILED;
+    tell(options, backup, () =>
+      say(`Backup of ${momentOf(backup.timeMs)}: ${testInWords(backup.test)}.`),
+    );
+  });
+}
+
+interface Done {
+  readonly backup: Plain<pb.Backup>;
+  /** The backup location, without credentials. */
+  readonly place: string;
+}
+
+/**
+ * Runs the operation on the server, which has the right settings and continues even if this command exits. If no server
+ * is running, runs it in this process.
+ */
+function done(command: Command, given: string, act: 'make' | 'test'): Promise<Done> {
+  return ask(command, async (admin) => {
+    const { running } = await admin.getStatus({});
+    const isTest = act === 'test';
+    if (!running) return doneHere(command, given, act);
+    if (given === '') await admin.startBackup({ test: isTest });
+    else await admin.startBackupAt({ place: placeFrom(given), test: isTest });
+    const bar = new Bar();
+    for (;;) {
+      const work = await admin.getBackupWork({});
+      if (work.running) {
+        bar.show(work.doneBytes, work.allBytes);
+        await sleep(LOOK_MS);
+        continue;
+      }
+      bar.end();
+      if (work.backup !== undefined) return { backup: work.backup, place: work.place };
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        work.fault || 'the server restarted during the operation: check "parley backup list"',
+      );
+    }
+  });
+}
+
+async function doneHere(command: Command, given: string, act: 'make' | 'test'): Promise<Done> {
+  const { config, backups } = await opened(command, given);
+  const { shapeOf } = await import('../server/backup/backup-work.ts');
+  const bar = new Bar();
+  const progress = bar.show;
+  const shaped = (backup: Backup, tested?: BackupTest): Done => {
+    bar.end();
+    const codec = codecOf(BackupSchema);
+    return { backup: codec.decode(codec.encode(shapeOf(backup, tested))), place: backups.label };
+  };
+  if (act === 'make') {
+    const { makeBackup } = await import('../server/backup/make-backup.ts');
+    return shaped(await makeBackup({ config, backups, progress }));
+  }
+  const { testBackup } = await import('../server/backup/test-backup.ts');
+  const log = createLogger(config.logLevel, 'backup');
+  const { backup, test: tested } = await testBackup({ config, backups, log, progress });
+  return shaped(backup, tested);
+}
+
+/** Resolves the location for the server, which has a different working directory and environment. */
+function placeFrom(given: string): string {
+  return /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? withKey(given, process.env) : resolve(given);
+}
+
+function list(): Command {
+  const command = new Command('list')
+    .description('list backups and their test results')
+    .argument('[place]', PLACE, '');
+  return withJson(command).action(async (given: string, options: JsonOption) => {
+    const { place, backups } = await listed(command, given);
+    tell(options, backups, () => {
+      if (backups.length === 0) return say(`No backups found in ${place}.`);
+      const titles = ['TIME', 'SIZE', 'NEW', 'ACCOUNTS', 'TEST'];
+      const rows = backups.map(({ timeMs, bytes, newBytes, users, test: tested }) => [
+        secondOf(timeMs),
+        sizeOf(bytes),
+        sizeOf(newBytes),
+        users < 0 ? 'none' : String(users),
+        testInWords(tested),
+      ]);
+      out(table(titles, rows));
+    });
+  });
+}
+
+async function listed(
+  command: Command,
+  given: string,
+): Promise<{ readonly place: string; readonly backups: readonly Plain<pb.Backup>[] }> {
+  if (given === '') {
+    const told = await ask(command, async (admin) => {
+      const { running } = await admin.getStatus({});
+      return running ? admin.listBackups({}) : undefined;
+    });
+    if (told !== undefined && told.place !== '') return told;
+  }
+  const { openBackups } = await import('../server/backup/open-backups.ts');
+  const { shapeOf } = await import('../server/backup/backup-work.ts');
+  const backups = await openBackups(settingsOf(command), given, false);
+  const { backups: found, damaged } = await backups.all();
+  for (const name of damaged) say(`${backups.label}/${name} is damaged or has been modified.`);
+  const codec = codecOf(BackupSchema);
+  const shapes = found
+    .toReversed()
+    .map(async (one) => codec.decode(codec.encode(shapeOf(one, await backups.testOf(one)))));
+  return { place: backups.label, backups: await Promise.all(shapes) };
+}
+
+interface RestoreOptions extends JsonOption {
+  readonly at?: number;
+}
+
+export function restoreCommand(): Command {
+  const command = new Command('restore')
+    .description('restore the latest backup, or a point in time, into an empty data directory')
+    .argument('[place]', PLACE, '')
+    .option(
+      '--at <time>',
+      'point in time, such as 2026-12-23T14:05, or 14:05 for today; append Z for UTC',
+      momentIn,
+    );
+  return withJson(command).action(async (place: string, options: RestoreOptions) => {
+    const { config, backups } = await opened(command, place);
+    const { restoreBackup } = await import('../server/backup/restore.ts');
+    const bar = new Bar();
+    const log = createLogger(config.logLevel, 'restore');
+    const restored = await restoreBackup({
+      config,
+      backups,
+      atMs: options.at,
+      log,
+      progress: bar.show,
+    });
+    bar.end();
+    const { backup, untilMs, hadAccounts, isPart } = restored;
+    tell(options, { backupId: backup.id, untilTimeMs: untilMs, hadAccounts, isPart }, () => {
+      say(`Restored ${config.dataDir} to its state at ${secondOf(untilMs)}.`);
+      if (hadAccounts)
+        say(
+          'The database at PARLEY_POSTGRES_URL already contains accounts. They were left unchanged.',
+        );
+      if (isPart)
+        return say(
+          'This node stores only some of the conversations. Restore the other nodes too, then run "parley recover --force --survivors <node IDs>" on one node, and repeat it on every node with the --epoch that it proposes.',
+        );
+      say(
+        config.clusterNodes.length === 0
+          ? 'Start the server. Devices will resync and offer to resend lost messages.'
+          : 'Start this node, then the others with empty data directories.',
+      );
+    });
+  });
+}
+
+async function opened(
+  command: Command,
+  place: string,
+): Promise<{ readonly config: Config; readonly backups: BackupStore }> {
+  const config = settingsOf(command);
+  const { openBackups } = await import('../server/backup/open-backups.ts');
+  // Lower the priority so that user traffic comes first.
+  setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+  return { config, backups: await openBackups(config, place) };
+}
+
+function testInWords(tested: Plain<pb.BackupTest> | undefined): string {
+  if (tested === undefined) return 'not tested';
+  const { fault, timeMs, conversations, compared } = tested;
+  if (fault !== '') return `FAILED on ${momentOf(timeMs)}: ${fault}`;
+  return `passed on ${momentOf(timeMs)}: ${counted(conversations, 'conversation')}, ${compared} compared`;
+}
+
+/** Formats a time in a form that `--at` accepts. */
+function secondOf(timeMs: number): string {
+  return `${new Date(timeMs).toISOString().slice(0, 19)}Z`;
+}
+
+function momentIn(text: string): number {
+  const given = text.trim().replace(' ', 'T');
+  const isToday = /^\d{1,2}:\d\d(:\d\d)?Z?$/i.test(given);
+  const today = new Date();
+  const day = [today.getFullYear(), today.getMonth() + 1, today.getDate()];
+  const date = day.map((part) => String(part).padStart(2, '0')).join('-');
+  const time = Date.parse(isToday ? `${date}T${given.padStart(5, '0')}` : given);
+  if (/^\d/.test(given) && !Number.isNaN(time)) return time;
+  throw new InvalidArgumentError(
+    'Expected a time such as 2026-12-23T14:05, 2026-12-23T13:05Z or 14:05.',
+  );
+}
+
+/** A progress bar that shows the MB completed. */
+class Bar {
+  #progress: Progress | undefined;
+  #doneMb = 0;
+
+  readonly show = (doneBytes: number, allBytes: number): void => {
+    if (allBytes === 0) return;
+    this.#progress ??= new Progress('MB', Math.ceil(allBytes / MB));
+    const doneMb = Math.floor(doneBytes / MB);
+    if (doneMb === this.#doneMb) return;
+    this.#progress.add(doneMb - this.#doneMb);
+    this.#doneMb = doneMb;
+  };
+
+  end(): void {
+    this.#progress?.end();
+  }
+}

@@ -1,0 +1,69 @@
+/** The real runs on one, two and three nodes from which costs are derived. */
+import { availableParallelism, cpus } from 'node:os';
+import { CONFIG_TABLE } from '../../server/config-table.ts';
+import { busyShareOf, type Run, type Runs } from './fit.ts';
+import { USUAL_HABITS } from './habits.ts';
+import { withTrial, type Step } from './trial.ts';
+import { failed } from './trial-device.ts';
+import type { TrialPlace } from './trial-nodes.ts';
+
+const SECONDS = 4;
+/** Saturated nodes use at least this share of a thread or of the CPU. */
+const FULL_SHARE_MIN = 0.5;
+/**
+ * An unmeasured warm-up, because code is JIT-compiled as the nodes run. The warm-up is paced, because saturated nodes
+ * run few event loop iterations and their code stays cold.
+ */
+const WARMING: Step = { messagesPerSecond: 600, groupShare: 0.1, marks: 1, seconds: 9 };
+/**
+ * The steps vary one factor at a time to isolate its cost. The steps that saturate the nodes come last, because their
+ * unflushed data would delay messages in the lighter steps.
+ */
+const STEPS: readonly Step[] = [
+  { messagesPerSecond: 1200, groupShare: 0, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 300, groupShare: 0, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: 300, groupShare: 1, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 30, groupShare: 1, marks: 1, seconds: SECONDS },
+  { messagesPerSecond: 100, groupShare: 0, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: 0, groupShare: 0, marks: 0, seconds: 2 },
+  { messagesPerSecond: Infinity, groupShare: 0, marks: 0, seconds: SECONDS },
+  { messagesPerSecond: Infinity, groupShare: 0, marks: 1, seconds: SECONDS },
+];
+const SEARCHED: readonly Step[] = [1000, 400, 100, 0].map((messagesPerSecond) => ({
+  messagesPerSecond,
+  groupShare: 0,
+  marks: 1,
+  seconds: SECONDS,
+}));
+
+export function machineName(): string {
+  return `${cpus()[0]?.model.trim() ?? 'unknown processor'}, ${availableParallelism()} cores`;
+}
+
+export async function calibrate(place: TrialPlace, say: (line: string) => void): Promise<Runs> {
+  const { groupMembers } = USUAL_HABITS;
+  const flushIntervalMs = CONFIG_TABLE.flushIntervalMs.default;
+  const runsOf = (nodes: number, hasSearch: boolean, steps: readonly Step[]): Promise<Run[]> =>
+    withTrial(place, { nodes, hasSearch, groupMembers, flushIntervalMs }, async (run) => {
+      await run(WARMING);
+      const runs: Run[] = [];
+      for (const step of steps) {
+        const one = await run(step);
+        const isEmpty = one.messagesPerSecond === 0 && step.messagesPerSecond > 0;
+        if (isEmpty || (one.refusal !== '' && step.messagesPerSecond < Infinity))
+          throw failed(`this machine is too busy (messages got ${one.refusal || 'no answer'})`);
+        runs.push(one);
+      }
+      return runs;
+    });
+  const runs: Run[] = [];
+  for (const [i, name] of ['one node', 'two nodes', 'three nodes'].entries()) {
+    say(`Measuring ${name}.`);
+    runs.push(...(await runsOf(i + 1, false, STEPS)));
+  }
+  const isHeldBack = runs.some((run) => !run.isPaced && busyShareOf(run) < FULL_SHARE_MIN);
+  if (isHeldBack) say('Other work or a slow disk held the nodes back: these costs are unsure.');
+  const machine = `${machineName()}${isHeldBack ? ' (held back by other work or the disk: unsure)' : ''}`;
+  say('Measuring search.');
+  return { machine, runs, withSearch: await runsOf(1, true, SEARCHED) };
+}

@@ -1,0 +1,69 @@
+/** Assumptions about user behavior, memory and disk. They are printed in both of the command's reports. */
+import { KIB, MIB, GIB } from '../../server/units.ts';
+
+/** The work that a message triggers. */
+export interface Mix {
+  /** The share of messages sent to groups. The rest are direct messages. */
+  readonly groupShare: number;
+  readonly groupMembers: number;
+  /** Markers that a recipient sends per message (2 = delivered, then read). Each marker is a log entry. */
+  readonly marks: number;
+}
+
+export interface Habits extends Mix {
+  /** Messages per user per day. */
+  readonly messagesEach: number;
+  /** The ratio of peak load to the daily average. */
+  readonly peak: number;
+  /** The share of users online at peak, with one connection each. */
+  readonly onlineShare: number;
+  readonly messageBytes: number;
+  /** The message retention period. */
+  readonly days: number;
+  readonly hasSearch: boolean;
+}
+
+export const USUAL_HABITS: Habits = {
+  messagesEach: 40,
+  peak: 3,
+  onlineShare: 0.2,
+  groupShare: 0.3,
+  groupMembers: 10,
+  marks: 2,
+  messageBytes: 200,
+  days: 365,
+  hasSearch: true,
+};
+
+/** The maximum utilization of a thread, the CPU, memory and disk. The rest is headroom for flushes, bursts and compaction. */
+export const USED_SHARE_MAX = 0.7;
+
+/** Sizes that a short trial cannot measure. */
+export const SIZES = {
+  /** The memory of a node under load, excluding connections. */
+  nodeBytes: 1.5e9,
+  connectionBytes: 6000,
+  /** The size of one online user's route in each store, regardless of which node the user is connected to. */
+  routeBytes: 600,
+  /** V8's heap limit per thread. */
+  heapBytes: 4_294_967_296,
+  /** Storage overhead per message, in addition to its text. */
+  rowBytes: 130,
+} as const;
+
+/** The size of the write-ahead log and its reserve with default settings. */
+export const LOG_BYTES: number = GIB + 256 * MIB;
+/** The message size used to measure CPU time. Shorter messages do not cost more. */
+export const TRIAL_MESSAGE_BYTES: number = KIB;
+
+const DAY_SECONDS = 86_400;
+
+/** Messages per second that one user adds at peak. */
+export function peakRateEach({ messagesEach, peak }: Habits): number {
+  return (messagesEach * peak) / DAY_SECONDS;
+}
+
+/** The bytes that one user adds to one full replica of the data. */
+export function storedBytesEach({ messagesEach, days, messageBytes }: Habits): number {
+  return messagesEach * days * (messageBytes + SIZES.rowBytes);
+}

@@ -1,0 +1,186 @@
+/**
+ * Real nodes for a trial, on loopback, with their own database, key and folder. They do not read the settings of any
+ * server on this machine, so they cannot reach its data or services.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError } from '../../core/errors.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { CONFIG_TABLE } from '../../server/config-table.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
+import { LOOPBACK, nodePorts, type NodePorts } from '../../server/local-cluster/node-ports.ts';
+import { NodeProcess } from '../../server/local-cluster/node-process.ts';
+import { postgresProcessesOn } from '../../server/postmaster.ts';
+import { REAL_RANDOM } from '../../server/real-time.ts';
+import { THREAD_TIME } from '../../server/thread-time.ts';
+import type { Shape } from './traffic.ts';
+import { THREADS, byPart, sumOf, type Part } from './work.ts';
+
+export interface TrialPlace {
+  /** A temporary folder is created in this directory and removed afterward. */
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+export interface NodesWanted {
+  readonly nodes: number;
+  readonly hasSearch: boolean;
+  readonly flushIntervalMs: number;
+}
+
+/** Cumulative totals since startup. */
+export interface Spent {
+  /** CPU time in seconds. */
+  readonly cpu: Readonly<Record<Part, number>>;
+  readonly syncs: number;
+}
+
+export interface NodeAddress {
+  readonly url: string;
+  readonly webSocketUrl: string;
+}
+
+/** Uses cheap password hashing and disables the limits that are meant for real users. */
+const SETTINGS = {
+  PARLEY_WS_PORT: '0',
+  PARLEY_LOG_LEVEL: 'warn',
+  PARLEY_PASSWORD_MEMORY_KIB: '64',
+  PARLEY_RATE_LIMITS: 'off',
+  PARLEY_FRAME_RATE: '1000000',
+  PARLEY_FRAME_BURST: '1000000',
+  PARLEY_ACCESS_TOKEN_TTL_MS: '86400000',
+  PARLEY_WAL_RESERVE_BYTES: '1048576',
+  UV_THREADPOOL_SIZE: '16',
+};
+const SERVES = /^node \d+ serves: process \d+, (\S+), (\S+)$/;
+const START_MS_MAX = 180_000;
+const ANSWER_MS_MAX = 30_000;
+const STOP_MS = 6000;
+const LOOK_MS = 50;
+/** A thread that is too busy to report is omitted from the metrics page. */
+const READINGS_MAX = 10;
+const TICKS_PER_SECOND = 100;
+
+export class TrialNodes {
+  readonly shape: Shape;
+  readonly addresses: NodeAddress[] = [];
+  readonly #place: TrialPlace;
+  readonly #wanted: NodesWanted;
+  #root = '';
+  #postgres: EmbeddedPostgres | undefined;
+  #processes: readonly NodeProcess[] = [];
+  #failure: ParleyError | undefined;
+
+  constructor(place: TrialPlace, wanted: NodesWanted) {
+    const { nodes } = wanted;
+    const replicas = Math.min(nodes, CONFIG_TABLE.clusterReplicas.default);
+    this.shape = { nodes, shards: CONFIG_TABLE.shards.default, replicas };
+    this.#place = place;
+    this.#wanted = wanted;
+  }
+
+  /** The caller must call `stop` afterward, even if this fails. */
+  async start(): Promise<void> {
+    if (process.platform !== 'linux' || typeof process.threadCpuUsage !== 'function')
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        'measuring needs Linux, and Node 22.19 or newer',
+      );
+    this.#root = mkdtempSync(join(this.#place.directory, 'parley-capacity-'));
+    const keyFile = join(this.#root, 'key');
+    openKeyFile(keyFile, { isDataDirectoryNew: true, random: REAL_RANDOM });
+    this.#postgres = new EmbeddedPostgres({ dataDir: this.#root, orphanLingerMs: STOP_MS });
+    const postgresUrl = postgresUrlOf(await this.#postgres.start());
+    const ports = await nodePorts(this.shape.nodes);
+    const peers = ports.map((one, i) => `${i + 1}=${LOOPBACK}:${one.peers}`);
+    const foreign = Object.entries(process.env).filter(([name]) => !/^(PARLEY|OTEL)_/.test(name));
+    const env = {
+      ...Object.fromEntries(foreign),
+      ...SETTINGS,
+      PARLEY_FLUSH_INTERVAL_MS: String(this.#wanted.flushIntervalMs),
+      PARLEY_KEY_FILE: keyFile,
+      PARLEY_POSTGRES_URL: postgresUrl,
+      PARLEY_MEDIA_DIR: join(this.#root, 'media'),
+      ...(peers.length > 1 && { PARLEY_CLUSTER_NODES: peers.join(',') }),
+      ...(!this.#wanted.hasSearch && { PARLEY_FEATURES_OFF: 'search' }),
+    };
+    this.#processes = ports.map((one, i) => this.#node(i + 1, one, env));
+    for (const node of this.#processes) node.start();
+    const untilMs = performance.now() + START_MS_MAX;
+    while (this.addresses.length < this.shape.nodes) {
+      this.check();
+      if (performance.now() > untilMs)
+        throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server did not start in time');
+      await sleep(LOOK_MS);
+    }
+  }
+
+  /** Throws if the trial was interrupted or a node has exited. */
+  check(): void {
+    this.#place.signal.throwIfAborted();
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** Returns the total usage of all nodes. */
+  async spent(): Promise<Spent> {
+    const nodes = await Promise.all(this.addresses.map(({ url }) => this.#spentBy(url)));
+    const database = sumOf(postgresProcessesOn(join(this.#root, 'postgres')), processSeconds);
+    const cpu = { ...byPart((part) => sumOf(nodes, (node) => node.cpu[part])), database };
+    return { cpu, syncs: sumOf(nodes, (node) => node.syncs) };
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#processes.map((node) => node.stop(STOP_MS)));
+    await this.#postgres?.stop(STOP_MS);
+    if (this.#root !== '') rmSync(this.#root, { recursive: true, force: true });
+  }
+
+  #node(id: number, ports: NodePorts, env: Record<string, string | undefined>): NodeProcess {
+    const logFile = join(this.#root, `node-${id}.log`);
+    const own = {
+      PARLEY_NODE_ID: String(id),
+      PARLEY_DATA_DIR: join(this.#root, `node-${id}`),
+      PARLEY_HTTP_PORT: String(ports.http),
+      PARLEY_GRPC_PORT: String(ports.grpc),
+    };
+    const say = (line: string): void => {
+      const [, url, webSocketUrl = ''] = SERVES.exec(line) ?? [];
+      if (url !== undefined) return void this.addresses.push({ url, webSocketUrl });
+      const last = readFileSync(logFile, 'utf8').trim().split('\n').at(-1) ?? '';
+      const why = last === '' ? 'it was killed' : last;
+      this.#failure ??= new ParleyError('BACKEND_UNAVAILABLE', `the trial’s server ended: ${why}`);
+    };
+    return new NodeProcess({ id, flags: [], env: { ...env, ...own }, logFile, say });
+  }
+
+  async #spentBy(url: string): Promise<Spent> {
+    for (let reading = 0; reading < READINGS_MAX; reading++) {
+      const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+      const lines = (await (await fetch(`${url}/metrics`, { signal })).text()).split('\n');
+      const valueOf = (name: string): number =>
+        Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
+      const ofThread = (thread: string): number =>
+        thread === 'nodes' && this.shape.nodes === 1
+          ? 0
+          : valueOf(`${THREAD_TIME}{thread="${thread}"}`);
+      const rest = valueOf('parley_process_process_cpu_seconds_total') - sumOf(THREADS, ofThread);
+      const syncs = valueOf('parley_store_frames_total');
+      if (!Number.isNaN(rest + syncs))
+        return { cpu: { ...byPart(ofThread), rest, database: 0 }, syncs };
+    }
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server is too busy to be measured');
+  }
+}
+
+/** proc(5): user and system time, including that of exited children. */
+function processSeconds(pid: number): number {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return sumOf(fields.slice(11, 15), Number) / TICKS_PER_SECOND;
+  } catch {
+    // The process has exited, and its time is now counted in its parent.
+    return 0;
+  }
+}

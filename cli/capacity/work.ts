@@ -1,0 +1,134 @@
+/**
+ * Models the work that each part of a node does per second, in units that have a known cost (costs.ts).
+ *
+ * Waking a thread costs more than processing a message, and records that arrive close together share one event loop
+ * iteration and one slab. A message is therefore cheaper on a busy node, and more expensive when the same traffic is
+ * spread over more Links.
+ */
+import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import { CONNECTION_SETTINGS } from '../../server/connection-settings.ts';
+import type { Shape, StoreTraffic, Traffic } from './traffic.ts';
+
+/** A node has one of each thread, so each can use at most one core. `nodes` runs the Links to other nodes. */
+export const THREADS = ['gateway', 'store', 'nodes', 'main'] as const;
+/** `rest`: the sync thread, RocksDB and the garbage collector. `database`: the node's share of PostgreSQL. */
+export const PARTS: readonly [...typeof THREADS, 'rest', 'database'] = [
+  ...THREADS,
+  'rest',
+  'database',
+];
+export type Part = (typeof PARTS)[number];
+
+/** `seconds`: a part's fixed idle cost. `copies`: entry copies, split evenly between the two ends of their Link. */
+export const UNITS = [
+  'seconds',
+  'turns',
+  'slabs',
+  'messages',
+  'deliveries',
+  'marks',
+  'copies',
+  'markCopies',
+] as const;
+export type Unit = (typeof UNITS)[number];
+export type Units = Readonly<Partial<Record<Unit, number>>>;
+export type Work = Readonly<Record<Part, Units>>;
+
+/** The load on the whole cluster. */
+export interface Demand {
+  readonly messagesPerSecond: number;
+  readonly connections: number;
+}
+
+export const HEARTBEAT_MS: number = LAN_TICKS.tickMs * LAN_TICKS.heartbeatTicks;
+/** A heartbeat and its response between two stores that share a shard. The heartbeats of all shards are batched. */
+const HEARTBEATS_PER_SECOND = 2000 / HEARTBEAT_MS;
+/** Every pair of stores exchanges clock readings. */
+const CLOCKS_PER_SECOND = 2;
+/** A store that leads shards reports its progress to every gateway. */
+const PROGRESS_PER_SECOND = 5;
+
+export function byPart<T>(of: (part: Part) => T): Record<Part, T> {
+  return Object.fromEntries(PARTS.map((part) => [part, of(part)])) as Record<Part, T>;
+}
+
+export function sumOf<T>(items: Iterable<T>, of: (item: T) => number): number {
+  let sum = 0;
+  for (const item of items) sum += of(item);
+  return sum;
+}
+
+/** Returns the work for each node. Records that arrive within `gatherMs` of a record are batched with it. */
+export function workOf(traffic: Traffic, demand: Demand, gatherMs: number): readonly Work[] {
+  const { stores } = traffic;
+  const rate = demand.messagesPerSecond;
+  const nodes = stores.length;
+  const gathered = (records: number): number => records / (1 + (records * gatherMs) / 1000);
+  // The traffic between a store and one gateway. Users are spread evenly, so it is the same for all gateways.
+  const rowsOf = ({ led, rows }: StoreTraffic): number => (rate * (led.messages + rows)) / nodes;
+  const marksOf = (store: StoreTraffic): number =>
+    (rate * (store.led.marks + store.receipts)) / nodes;
+  const recordsOf = (store: StoreTraffic): number =>
+    store.led.messages === 0 ? 0 : rowsOf(store) + marksOf(store) + PROGRESS_PER_SECOND;
+  const pings = (demand.connections / nodes) * (1000 / CONNECTION_SETTINGS.pingIntervalMs.default);
+  const [rows, marks] = [sumOf(stores, rowsOf), sumOf(stores, marksOf)];
+  const records = sumOf(stores, recordsOf);
+  const slabs = sumOf(stores, (store) => gathered(recordsOf(store)));
+  const gateway = {
+    seconds: 1,
+    turns: gathered(records + pings),
+    slabs,
+    messages: rows,
+    // Pings and pongs were not measured. They are assumed to cost the same as a delivery and a marker.
+    deliveries: (rate * traffic.deliveries) / nodes + pings,
+    marks: marks + pings,
+  };
+  const shared = { seconds: 1, messages: rate / nodes };
+  return stores.map((store) => {
+    const peers = [...store.peers.values()];
+    const raft = peers.map((one) => 2 * rate * (one.messages + one.marks) + HEARTBEATS_PER_SECOND);
+    const clocks = (nodes - 1) * CLOCKS_PER_SECOND;
+    const peerRecords = sumOf(raft, (count) => count) + clocks;
+    const peerSlabs = sumOf(raft, gathered) + clocks;
+    const copies = (rate * sumOf(peers, (one) => one.messages)) / 2;
+    const markCopies = (rate * sumOf(peers, (one) => one.marks)) / 2;
+    const own = recordsOf(store);
+    const turns = gathered(nodes * own + peerRecords);
+    // Cross-node traffic: this gateway with other stores, and this store with other gateways.
+    const crossing = (all: number, ofStore: number): number => all + (nodes - 2) * ofStore;
+    const links = {
+      seconds: 1,
+      turns: gathered(crossing(records, own) + peerRecords),
+      slabs: crossing(slabs, gathered(own)) + peerSlabs,
+      messages: crossing(rows, rowsOf(store)) + 2 * copies,
+      marks: crossing(marks, marksOf(store)) + 2 * markCopies,
+    };
+    return {
+      gateway,
+      store: {
+        seconds: 1,
+        turns,
+        slabs: nodes * gathered(own) + peerSlabs,
+        messages: rate * store.led.messages,
+        deliveries: rate * store.rows,
+        marks: rate * store.led.marks,
+        copies,
+        markCopies,
+      },
+      nodes: nodes === 1 ? {} : links,
+      main: shared,
+      rest: {
+        seconds: 1,
+        turns,
+        messages: rate * store.held.messages,
+        marks: rate * store.held.marks,
+      },
+      database: shared,
+    };
+  });
+}
+
+/** Returns one node's search work. The shards that the search index follows are divided among the nodes. */
+export function searchWorkOf({ shards, nodes }: Shape, { messagesPerSecond }: Demand): Units {
+  return { seconds: shards / nodes, messages: messagesPerSecond / nodes };
+}

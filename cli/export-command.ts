@@ -1,0 +1,80 @@
+/** `parley export …`: exports conversations as a zip file that `parley import` accepts. */
+import { createWriteStream } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import { Command } from 'commander';
+import { ParleyError } from '../core/errors.ts';
+import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import { ask } from './asking.ts';
+import { checkWritable } from './output-file.ts';
+import { say, sizeOf } from './output.ts';
+
+interface ExportOptions {
+  readonly everything?: boolean;
+  readonly conversation?: string;
+  readonly user?: string;
+  readonly held?: boolean;
+  readonly output: string;
+}
+
+export function exportCommand(): Command {
+  const command = new Command('export')
+    .description(
+      'export conversations, users and files to a zip archive that "parley import" can read',
+    )
+    .option('--everything', 'export all conversations')
+    .option('--conversation <id>', 'export one conversation (cnv_…)')
+    .option('--user <user>', 'export everything this user can read and all data stored about them')
+    .option(
+      '--held',
+      'include deleted content under legal hold; with --user, include all of their conversations',
+    )
+    .option(
+      '--output <file>',
+      'output file; it contains unencrypted messages',
+      'parley-export.zip',
+    );
+  return command.action(async (options: ExportOptions) => {
+    const { everything, conversation = '', user = '', held = false, output } = options;
+    const chosen = [everything === true, conversation !== '', user !== ''].filter(Boolean);
+    if (chosen.length !== 1)
+      throw new ParleyError(
+        'BAD_FIELD',
+        'specify exactly one of --everything, --conversation, --user',
+      );
+    await checkWritable('--output', output);
+    const bytes = await ask(command, async (admin) => {
+      // An erased account no longer has a name.
+      const isId = held && user.startsWith('usr_');
+      const userId = user === '' || isId ? user : ((await admin.getUser({ user })).userId ?? '');
+      const asked = { conversationId: conversation, user: userId, held };
+      const { exportId } = await admin.startExport(asked);
+      return save(admin, exportId, output);
+    });
+    say(
+      `Wrote ${output} (${sizeOf(bytes)}). Anyone who has this file can read the messages in it.`,
+    );
+  });
+}
+
+/** The file is given its final name only once it is complete. An interrupted download is removed. */
+async function save(admin: AdminCalls, exportId: string, path: string): Promise<number> {
+  const making = `${path}.part`;
+  let bytes = 0;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const { data } = await admin.readExport({ exportId });
+      if (data.length === 0) return;
+      bytes += data.length;
+      yield data;
+    }
+  }
+  try {
+    await pipeline(chunks, createWriteStream(making, { mode: 0o600 }));
+    await rename(making, path);
+    return bytes;
+  } catch (thrown) {
+    await rm(making, { force: true });
+    throw thrown;
+  }
+}

@@ -1,0 +1,163 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import type { Plain } from '../proto/codec.ts';
+import type {
+  Cluster,
+  ClusterNode,
+  ClusterShard,
+  NodeState,
+  ServerStatus,
+} from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import { findingsOf, ofBackups } from './findings.ts';
+
+const STATE: Plain<NodeState> = {
+  version: '1.0.0',
+  notReady: [],
+  drained: false,
+  connections: 0,
+  timeMs: 0,
+  clusterId: 'ours',
+  clusterNodes: ['1=a:1', '2=b:1', '3=c:1'],
+  accounts: 'db',
+  diskFreeBytes: 50,
+  diskTotalBytes: 100,
+  diskFreePercentMin: 5,
+  shardsLacking: 0,
+  lackingSilentMs: 0,
+  gatewayUrl: '',
+  gatewayLoadPercent: 0,
+  refuses: [],
+  clusterReplicas: 3,
+  roles: ['broker', 'gateway'],
+  clusterGateways: [],
+  region: '',
+};
+const SHARD: Plain<ClusterShard> = { shard: 7, leader: 1, stoppedNodes: [], followers: [] };
+
+function node(number: number, more: Partial<Plain<ClusterNode>> = {}): Plain<ClusterNode> {
+  return {
+    node: number,
+    address: `host-${number}:1`,
+    unreachable: '',
+    shardsLed: 0,
+    shardsHeld: 1,
+    entriesBehind: 0,
+    clockAheadMs: 0,
+    state: STATE,
+    ...more,
+  };
+}
+
+/** Returns the findings for a three-node cluster whose second node is unhealthy. */
+function found(second: Partial<Plain<ClusterNode>>, shard = SHARD, users = true): string[] {
+  const cluster: Plain<Cluster> = { nodes: [node(1), node(2, second), node(3)], shards: [shard] };
+  // The other fields are irrelevant to the cluster.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const status = { processId: 5, roles: [], users: users ? { total: 0, disabled: 0 } : undefined };
+  return findingsOf(status as unknown as Plain<ServerStatus>, cluster).map(
+    ({ node: about, what, advice }) => `${about}: ${what} > ${advice}`,
+  );
+}
+
+const withState = (more: Partial<Plain<NodeState>>): Partial<Plain<ClusterNode>> => ({
+  state: { ...STATE, ...more },
+});
+
+describe('`parley doctor` findings', () => {
+  it('are empty when everything is healthy', () => {
+    assert.deepEqual(found({ clockAheadMs: 500 }), []);
+  });
+
+  const cases: readonly [string, Partial<Plain<ClusterNode>>, RegExp][] = [
+    [
+      'a node that is not reached',
+      { state: undefined, unreachable: 'nobody answers at host-2:1' },
+      /^2: is unreachable: nobody answers at host-2:1 > start it; .*host-2:1/,
+    ],
+    [
+      'one with another key file',
+      { state: undefined, unreachable: 'it has another key file' },
+      /^2: is unreachable: it has another key file > copy the key file/,
+    ],
+    [
+      'one with an old certificate',
+      { state: undefined, unreachable: 'its certificate has expired' },
+      /^2: is unreachable: its certificate has expired > replace its certificate/,
+    ],
+    [
+      'one of another cluster',
+      withState({ clusterId: 'theirs' }),
+      /^2: belongs to another cluster/,
+    ],
+    ['one with another list', withState({ clusterNodes: ['1=a:1'] }), /^2: .*node list > .*_NODES/],
+    [
+      'one that places conversations otherwise',
+      withState({ clusterReplicas: 5 }),
+      /^2: .*different replica count > .*_REPLICAS/,
+    ],
+    [
+      'one with other accounts',
+      withState({ accounts: 'x' }),
+      /^2: .*different accounts database > .*_URL/,
+    ],
+    ['a clock that is behind', { clockAheadMs: -501 }, /^2: has a clock that is 501 ms behind > /],
+    ['a disk nearly full', withState({ diskFreeBytes: 9 }), /^2: .* \(9\.0 %\) free > free up/],
+    [
+      'a node that gets no state',
+      withState({ shardsLacking: 3, lackingSilentMs: 90_000 }),
+      /^2: is waiting for the state of 3 shards and has received nothing for 90 s > /,
+    ],
+    [
+      'one that was left drained',
+      withState({ drained: true }),
+      /^2: is drained > .*node undrain 2/,
+    ],
+    ['one that starts', withState({ notReady: ['starting'] }), /^2: is not ready: starting/],
+  ];
+  for (const [title, second, line] of cases)
+    it(title, () => {
+      const lines = found(second);
+      assert.equal(lines.length, 1, lines.join('\n'));
+      assert.match(lines[0] ?? '', line);
+    });
+
+  it('include leaderless shards, faults and an unresponsive accounts service', () => {
+    assert.match(found({}, { ...SHARD, leader: 0 }).join(), /^0: no leader for shard 7:/);
+    assert.match(
+      found({}, { ...SHARD, stoppedNodes: [3] }).join(),
+      /^3: stopped shard 7 after a fault/,
+    );
+    assert.match(found({}, SHARD, false).join(), /^0: the accounts database is not responding/);
+  });
+
+  it('ignore the order of the node list, and do not treat an unknown database as a different one', () => {
+    const clusterNodes = STATE.clusterNodes.toReversed();
+    assert.deepEqual(found(withState({ clusterNodes, accounts: '' })), []);
+  });
+});
+
+describe('backup problems', () => {
+  const HOUR = 3_600_000;
+  const test = { timeMs: 5, fault: '', conversations: 1, messages: 1, compared: 1 };
+  const newest = {
+    ...{ backupId: '', timeMs: 10 * HOUR, endTimeMs: 0, bytes: 0, newBytes: 0 },
+    test,
+  };
+  const list: Parameters<typeof ofBackups>[0] = {
+    ...{ place: '/b', periodMs: HOUR, making: false, fault: '', faultTimeMs: 0 },
+    backups: [{ ...newest, files: 0, users: 0 }],
+  };
+  const saidOf = (more: Partial<typeof list>, hours = 11): string =>
+    ofBackups({ ...list, ...more }, hours * HOUR)
+      .map(({ what }) => what)
+      .join();
+
+  it('include an old backup, a failed backup and a failed test', () => {
+    assert.equal(saidOf({}), '');
+    assert.match(saidOf({}, 13), /^the latest backup is from 1970-01-01 10:00 UTC$/);
+    assert.equal(saidOf({ place: '' }, 13), '', 'none are wanted');
+    assert.match(saidOf({ fault: 'no space' }, 13), /^the last backup, on .*, failed: no space$/);
+    const failed = { ...newest, files: 0, users: 0, test: { ...test, fault: 'it lacks x' } };
+    assert.match(saidOf({ backups: [failed] }), /^a backup failed its test on .*: it lacks x$/);
+  });
+});

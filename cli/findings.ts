@@ -1,0 +1,212 @@
+/** Describes the cluster problems that nodes can detect, and how to fix them. */
+import type { Plain } from '../proto/codec.ts';
+import type {
+  Cluster,
+  ClusterNode,
+  NodeState,
+  ServerStatus,
+} from '../proto/gen/parley/admin/v1/admin_pb.ts';
+import type { ListBackupsResponse } from '../proto/gen/parley/admin/v1/backup_pb.ts';
+import { REPLICAS_UNSAID } from '../server/admin/cluster-view.ts';
+import { CUT_OFF } from '../server/ops-page.ts';
+import { momentOf, sizeOf } from './output.ts';
+
+export interface Finding {
+  /** 0 if the finding is not about a specific node. */
+  readonly node: number;
+  readonly what: string;
+  /** The recommended action. */
+  readonly advice: string;
+}
+
+type Node = Plain<ClusterNode>;
+type Told = Node & { readonly state: Plain<NodeState> };
+
+const CLOCK_MS = 500;
+/** State is transferred one shard at a time, and each takes a few seconds. */
+const STATE_MS = 60_000;
+/** A backup is overdue after this many periods, plus the time that a large backup takes. */
+const LATE_TIMES = 2;
+const LATE_MS = 600_000;
+
+export function findingsOf(
+  { users, processId, roles }: Plain<ServerStatus>,
+  { nodes, shards }: Plain<Cluster>,
+): readonly Finding[] {
+  const told = nodes.filter((node): node is Told => node.state !== undefined);
+  const findings = nodes.flatMap((node) => (isTold(node) ? ofNode(node) : [ofSilent(node)]));
+  findings.push(...differences(told));
+  const knowsAccounts = roles.length === 0 || roles.includes('gateway');
+  if (users === undefined && knowsAccounts)
+    findings.push({
+      node: 0,
+      what: `the accounts database is not responding to this server (process ${processId})`,
+      advice:
+        'check the PostgreSQL server at PARLEY_POSTGRES_URL; messaging continues in the meantime',
+    });
+  const orphans = shards.filter(({ leader }) => leader === 0).map(({ shard }) => shard);
+  if (orphans.length > 0)
+    findings.push({
+      node: 0,
+      what: `no leader for ${named('shard', orphans)}: the affected conversations are unavailable`,
+      advice:
+        'a shard needs a majority of its nodes: start the nodes that are down; if all are running, check their logs for slow disks',
+    });
+  for (const { shard, stoppedNodes } of shards)
+    for (const node of stoppedNodes)
+      findings.push({
+        node,
+        what: `stopped shard ${shard} after a fault`,
+        advice: 'keep the data and the log line "shard stopped", and report it',
+      });
+  return findings;
+}
+
+/** Checks the server's automatic backups. Returns no findings if backups are not configured. */
+export function ofBackups(
+  { place, periodMs, backups, making, fault, faultTimeMs }: Plain<ListBackupsResponse>,
+  nowMs: number,
+): readonly Finding[] {
+  if (place === '') return [];
+  const found: Finding[] = [];
+  const add = (what: string, advice: string): unknown => found.push({ node: 0, what, advice });
+  const [newest] = backups;
+  const ageMs = nowMs - (newest?.timeMs ?? 0);
+  if (fault !== '')
+    add(
+      `the last backup, on ${momentOf(faultTimeMs)}, failed: ${fault}`,
+      'fix the cause; the server retries automatically, or run "parley backup to" to retry now',
+    );
+  else if (newest !== undefined && !making && ageMs > LATE_TIMES * periodMs + LATE_MS)
+    add(
+      `the latest backup is from ${momentOf(newest.timeMs)}`,
+      'check the server log to see why no backup has been created since',
+    );
+  const [tested] = backups.flatMap(({ test }) => test ?? []);
+  if (tested !== undefined && tested.fault !== '')
+    add(
+      `a backup failed its test on ${momentOf(tested.timeMs)}: ${tested.fault}`,
+      'create a new backup in another location, and test it: parley backup test',
+    );
+  return found;
+}
+
+/** Returns the finding for a server that is not running on this machine. */
+export function notRunning({ notReady }: Plain<ServerStatus>): Finding {
+  return {
+    node: 0,
+    what: `the local server is not running: ${notReady.join('; ')}`,
+    advice:
+      'start it, or check its log to see what it is waiting for; to check other nodes, run this command on their machines',
+  };
+}
+
+function isTold(node: Node): node is Told {
+  return node.state !== undefined;
+}
+
+function ofSilent({ node, address, unreachable }: Node): Finding {
+  return { node, what: `is unreachable: ${unreachable}`, advice: adviceFor(unreachable, address) };
+}
+
+function adviceFor(unreachable: string, address: string): string {
+  if (unreachable.includes('key file'))
+    return 'copy the key file from a working node to that machine and restart the node; if you use your own certificates, check that PARLEY_NODE_TLS_CA_FILE contains their CA on every node';
+  if (unreachable.includes('certificate'))
+    return 'replace its certificate; the new certificate is loaded within seconds';
+  if (unreachable.includes('version')) return 'run the same version on all nodes';
+  return `start it; if it is running, check that ${address} is its address and that no firewall blocks the port`;
+}
+
+function ofNode({ node, clockAheadMs, state }: Told): Finding[] {
+  const found: Finding[] = [];
+  const add = (what: string, advice: string): unknown => found.push({ node, what, advice });
+  if (state.drained)
+    add('is drained', `when maintenance is complete, run: parley node undrain ${node}`);
+  else if (state.notReady.length > 0)
+    add(
+      `is not ready: ${state.notReady.join('; ')}`,
+      state.notReady.includes(CUT_OFF)
+        ? 'start the nodes that are down; if they are running, check the network between them and this node'
+        : 'wait if it has just started; otherwise check its log',
+    );
+  if (Math.abs(clockAheadMs) > CLOCK_MS)
+    add(
+      `has a clock that is ${Math.abs(clockAheadMs)} ms ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
+      'synchronize the clocks of all machines with a time service (chrony, systemd-timesyncd)',
+    );
+  const freePercent = (100 * state.diskFreeBytes) / Math.max(1, state.diskTotalBytes);
+  if (freePercent < 2 * state.diskFreePercentMin)
+    add(
+      `has a nearly full disk: ${sizeOf(state.diskFreeBytes)} (${freePercent.toFixed(1)} %) free`,
+      `free up disk space; messages are rejected below ${state.diskFreePercentMin} %`,
+    );
+  if (state.shardsLacking > 0 && state.lackingSilentMs > STATE_MS)
+    add(
+      `is waiting for the state of ${state.shardsLacking} shards and has received nothing for ${Math.round(state.lackingSilentMs / 1000)} s`,
+      'check that the other nodes are running and can reach it; the logs of the leaders show why the state transfer failed',
+    );
+  for (const refused of state.refuses)
+    found.push({
+      node: refused.node,
+      what: `is rejected by node ${node}: ${refused.why}`,
+      advice:
+        'if no other process is running as this node, move its data directory aside and start it; it then copies all data from the other nodes',
+    });
+  return found;
+}
+
+/** Checks the values that must be the same on all nodes. The majority's value is assumed to be correct. */
+function differences(nodes: readonly Told[]): Finding[] {
+  return [
+    ...differing(
+      nodes,
+      ({ clusterId }) => clusterId,
+      'belongs to another cluster',
+      'if it holds no data that you need, move its data directory aside and restart it; it then joins this cluster',
+    ),
+    ...differing(
+      nodes,
+      ({ clusterNodes }) => clusterNodes.toSorted().join(','),
+      'has a different node list',
+      'set PARLEY_CLUSTER_NODES to the same value on every node, and restart the nodes where it changed',
+    ),
+    ...differing(
+      nodes,
+      ({ clusterGateways }) => clusterGateways.toSorted().join(',') || 'none',
+      'has a different gateway list',
+      'set PARLEY_CLUSTER_GATEWAYS to the same value on every node, and restart the nodes where it changed',
+    ),
+    ...differing(
+      nodes,
+      ({ clusterReplicas }) => String(clusterReplicas || REPLICAS_UNSAID),
+      'has a different replica count',
+      'set PARLEY_CLUSTER_REPLICAS to the same value on every node, and restart the nodes where it changed',
+    ),
+    ...differing(
+      nodes,
+      ({ accounts }) => accounts,
+      'uses a different accounts database',
+      'set PARLEY_POSTGRES_URL to the same database on every node, and restart it',
+    ),
+  ];
+}
+
+function differing(
+  nodes: readonly Told[],
+  valueOf: (state: Plain<NodeState>) => string,
+  what: string,
+  advice: string,
+): Finding[] {
+  const known = nodes.filter(({ state }) => valueOf(state) !== '');
+  const count = (value: string): number =>
+    known.filter(({ state }) => valueOf(state) === value).length;
+  const [usual] = known.map(({ state }) => valueOf(state)).toSorted((a, b) => count(b) - count(a));
+  return known
+    .filter(({ state }) => valueOf(state) !== usual)
+    .map(({ node }) => ({ node, what, advice }));
+}
+
+function named(what: string, numbers: readonly number[]): string {
+  return `${what}${numbers.length === 1 ? '' : 's'} ${numbers.join(', ')}`;
+}

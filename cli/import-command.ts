@@ -1,0 +1,219 @@
+/** `parley import …`: imports history from another system or another Parley server. */
+import { writeFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Command, Option } from 'commander';
+import { ParleyError } from '../core/errors.ts';
+import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { ImportLimits } from '../server/history/dry-run-port.ts';
+import { openArchive } from '../services/history/archive.ts';
+import type { ImportPort } from '../services/history/import-port.ts';
+import { ImportReport } from '../services/history/import-report.ts';
+import { Importer, type ImportedUser, type ImporterParts } from '../services/history/importer.ts';
+import {
+  HISTORY_KINDS,
+  readHistory,
+  type HistoryKind,
+  type ReadHistory,
+} from '../services/history/read-history.ts';
+import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
+import { printSummary, summaryOf } from './import-summary.ts';
+import { checkWritable } from './output-file.ts';
+import { counted, say } from './output.ts';
+import { Progress } from './progress.ts';
+import { cellOf, CSV_START } from './spreadsheet.ts';
+
+interface ImportOptions extends JsonOption {
+  readonly from?: HistoryKind;
+  readonly existing?: 'same' | 'new';
+  readonly source?: string;
+  readonly links?: string;
+  readonly dryRun?: boolean;
+  readonly enableGuests?: boolean;
+  readonly addAuthors?: boolean;
+}
+
+type Input = Pick<ImporterParts, 'archive' | 'history' | 'source' | 'enableGuests' | 'addAuthors'>;
+
+const EXIT_INCOMPLETE = 1;
+const CLAIMS_AT_ONCE = 200;
+const NAMES_SHOWN = 10;
+
+export function importCommand(): Command {
+  const command = new Command('import')
+    .description('import messages from Slack, Mattermost or another Parley server')
+    .argument('<file>', 'export to import: a zip archive, a directory or a .jsonl file')
+    .addOption(
+      new Option('--from <program>', 'source format, if it is not detected automatically').choices(
+        HISTORY_KINDS,
+      ),
+    )
+    .addOption(
+      new Option(
+        '--existing <who>',
+        'treat usernames that already exist as the same users or as new users',
+      ).choices(['same', 'new']),
+    )
+    .option('--source <name>', 'name that distinguishes workspaces imported from the same product')
+    .option('--links <file>', 'write a password setup link for each new user to this file')
+    .option(
+      '--enable-guests',
+      'give Slack and Mattermost guests full accounts instead of disabled ones',
+    )
+    .option('--add-authors', 'make the authors members of groups for which the export lists none')
+    .option('--dry-run', 'report what would be imported and skipped, without making changes');
+  return withJson(command).action(async (path: string, options: ImportOptions) => {
+    if (options.links !== undefined) await checkWritable('--links', options.links);
+    const report = new ImportReport();
+    const archive = await openArchive(path, (what, where) => report.note(what, where));
+    let history: ReadHistory | undefined;
+    try {
+      say(`Reading ${path} …`);
+      const read = await readHistory(archive, options.from, report);
+      history = read.history;
+      const { kind } = read;
+      const source = options.source === undefined ? kind : `${kind} ${options.source}`;
+      const { enableGuests = false, addAuthors = false } = options;
+      const input = { archive, history, source, enableGuests, addAuthors };
+      const users = await ask(command, (admin) =>
+        options.dryRun === true
+          ? dryRun(admin, input, { ...options, configured: settingsOf(command) })
+          : run(admin, input, options),
+      );
+      const summary = summaryOf(kind, report, users.filter(({ made }) => made).length);
+      tell(options, summary, () => printSummary(summary, options));
+      if (!summary.complete) process.exitCode = EXIT_INCOMPLETE;
+    } finally {
+      history?.spool.close();
+      archive.close();
+    }
+  });
+}
+
+async function run(
+  admin: AdminCalls,
+  input: Input,
+  { existing, links }: ImportOptions,
+): Promise<readonly ImportedUser[]> {
+  const { running } = await admin.getStatus({});
+  if (!running)
+    throw new ParleyError(
+      'BAD_FIELD',
+      'no server is running on this data directory: start it first',
+    );
+  await checkServer(admin, input, existing);
+  warnOfRetention(input.history, await limitsOf(admin));
+  const users = await importThrough(admin, input, existing);
+  if (links !== undefined) await writeLinks(admin, links, users);
+  return users;
+}
+
+async function dryRun(
+  admin: AdminCalls,
+  input: Input,
+  { existing, configured }: ImportOptions & { readonly configured: ImportLimits },
+): Promise<readonly ImportedUser[]> {
+  const { DryRunPort } = await import('../server/history/dry-run-port.ts');
+  const { running } = await admin.getStatus({});
+  if (running)
+    await checkServer(admin, input, existing).catch((thrown: unknown) => {
+      if (!(thrown instanceof ParleyError)) throw thrown;
+      input.history.report.note('problems that stop the whole import', thrown.message);
+    });
+  else say('No server is running, so the limits come from the environment and the settings file.');
+  const limits = running ? await limitsOf(admin) : configured;
+  warnOfRetention(input.history, limits);
+  return importThrough(new DryRunPort(limits), input, existing);
+}
+
+/** Checks that the import is allowed to start, and rejects it otherwise. Has no side effects. */
+async function checkServer(
+  admin: AdminCalls,
+  input: Input,
+  existing: ImportOptions['existing'],
+): Promise<void> {
+  const { history } = input;
+  const { state } = await admin.getNode({});
+  if (history.fromServer !== '' && history.fromServer === state?.clusterId)
+    throw new ParleyError(
+      'BAD_FIELD',
+      'this export was created by this server, which already has all of its data',
+    );
+  if (existing === undefined)
+    refuseNamesakes(await Importer.namesakes({ ...input, port: admin }, history.people.values()));
+}
+
+function importThrough(
+  port: ImportPort,
+  input: Input,
+  existing: ImportOptions['existing'] = 'new',
+): Promise<readonly ImportedUser[]> {
+  const progress = new Progress('messages', input.history.spool.count);
+  const importer = new Importer({
+    ...{ ...input, port, existing },
+    pause: (ms) => sleep(ms),
+    progress: (messages) => progress.add(messages),
+  });
+  return importer.run().finally(() => progress.end());
+}
+
+async function limitsOf(admin: AdminCalls): Promise<ImportLimits> {
+  const { settings } = await admin.listSettings({});
+  const valueOf = (wanted: string): string =>
+    settings.find(({ name }) => name === wanted)?.value ?? '';
+  return {
+    groupMembersMax: Number(valueOf('PARLEY_GROUP_MEMBERS_MAX')),
+    mediaFileBytesMax: Number(valueOf('PARLEY_MEDIA_FILE_BYTES_MAX')),
+    mediaUserBytesMax: Number(valueOf('PARLEY_MEDIA_USER_BYTES_MAX')),
+    mediaTypes: valueOf('PARLEY_MEDIA_TYPES').split(','),
+    historyMs: Number(valueOf('PARLEY_HISTORY_MS')),
+  };
+}
+
+function warnOfRetention(
+  { spool, conversations, report }: ReadHistory,
+  { historyMs }: ImportLimits,
+): void {
+  const what =
+    'conversations with messages older than PARLEY_HISTORY_MS, which the server will delete';
+  for (const key of historyMs > 0 ? spool.conversations : [])
+    if (spool.firstTimeUs(key) / 1000 < Date.now() - historyMs)
+      report.note(what, conversations.get(key)?.name || key, { isExpected: true });
+}
+
+function refuseNamesakes(names: readonly string[]): void {
+  if (names.length === 0) return;
+  const shown = names.slice(0, NAMES_SHOWN).join(', ');
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
+  throw new ParleyError(
+    'USERNAME_TAKEN',
+    `these usernames already exist: ${shown}${more}. Use --existing same if they belong to the same users, or --existing new to import them under names such as ${names[0]}-2`,
+  );
+}
+
+async function writeLinks(
+  admin: AdminCalls,
+  path: string,
+  users: readonly ImportedUser[],
+): Promise<void> {
+  const { url } = await admin.getStatus({});
+  const lines = ['username,name,link'];
+  for (let i = 0; i < users.length; i += CLAIMS_AT_ONCE) {
+    const some = users.slice(i, i + CLAIMS_AT_ONCE);
+    const { codes } = await admin.createClaims({ userIds: some.map(({ userId }) => userId) });
+    for (const [at, { username, displayName }] of some.entries()) {
+      const code = codes[at] ?? '';
+      const query = new URLSearchParams({ invite: code, username }).toString();
+      if (code !== '')
+        lines.push(
+          [
+            /^\w/.test(username) ? username : cellOf(username),
+            cellOf(displayName),
+            `${url}/?${query}`,
+          ].join(','),
+        );
+    }
+  }
+  // Anyone who has one of these links can take over the corresponding account.
+  await writeFile(path, `${CSV_START}${lines.join('\r\n')}\r\n`, { mode: 0o600 });
+  say(`Wrote ${counted(lines.length - 1, 'link')} to ${path}. Keep this file private.`);
+}

@@ -1,0 +1,70 @@
+/** The result of `parley import`, in machine-readable and human-readable form. */
+import { ITEM_KINDS } from '../services/history/contract.ts';
+import type { ImportReport, ReportEntry } from '../services/history/import-report.ts';
+import type { HistoryKind } from '../services/history/read-history.ts';
+import { counted, out, say, table } from './output.ts';
+
+interface ImportSummary {
+  readonly kind: HistoryKind;
+  /** This count, like the conversation and message counts, includes only imported items. */
+  readonly people: number;
+  readonly newAccounts: number;
+  readonly conversations: number;
+  readonly messages: number;
+  readonly counts: ImportReport['counts'];
+  readonly leftOut: readonly ReportEntry[];
+  /** False if anything unexpected was skipped. */
+  readonly complete: boolean;
+}
+
+export function summaryOf(
+  kind: HistoryKind,
+  report: ImportReport,
+  newAccounts: number,
+): ImportSummary {
+  const { counts, entries: leftOut, isComplete: complete } = report;
+  return {
+    ...{ kind, newAccounts, counts, leftOut, complete },
+    people: counts.people.imported,
+    conversations: counts.conversations.imported,
+    messages: counts.messages.imported,
+  };
+}
+
+export function printSummary(
+  { people, newAccounts, conversations, messages, counts, leftOut, complete }: ImportSummary,
+  { dryRun = false, links }: { readonly dryRun?: boolean; readonly links?: string },
+): void {
+  const rows = ITEM_KINDS.map((kind) => {
+    const { read, imported, skipped } = counts[kind];
+    return [kind, ...[read, imported, skipped].map(String)];
+  });
+  say(table(['', 'READ', dryRun ? 'TO IMPORT' : 'IMPORTED', dryRun ? 'TO SKIP' : 'SKIPPED'], rows));
+  printEntries(
+    'WARNING: these items are left out or changed',
+    leftOut.filter(({ expected }) => expected),
+  );
+  printEntries(
+    'ERROR: these items are not imported',
+    leftOut.filter(({ expected }) => !expected),
+  );
+  const all = `${counted(messages, 'message')} in ${counted(conversations, 'conversation')} from ${people} users`;
+  out(dryRun ? `Would import ${all}. Nothing was changed.` : `Imported ${all}.`);
+  if (newAccounts > 0 && links === undefined)
+    say(
+      `${counted(newAccounts, 'account')} created. To let users set their passwords, run this command again with --links people.csv, or use "user reset-password".`,
+    );
+  if (!complete)
+    say(
+      `The import ${dryRun ? 'would be' : 'is'} incomplete. See "Skipped items" in docs/administer/import-and-export.md.`,
+    );
+}
+
+function printEntries(title: string, entries: readonly ReportEntry[]): void {
+  if (entries.length > 0) say(`${title}:`);
+  for (const { what, count, places } of entries) {
+    say(`  ${count} × ${what}`);
+    for (const place of places) say(`      ${place}`);
+    if (places.length > 1 && count > places.length) say('      …');
+  }
+}

@@ -1,0 +1,27 @@
+/** `parley key create`: creates a key file for nodes that cannot create their own, such as those that read it from a Secret. */
+import { resolve } from 'node:path';
+import { Command } from 'commander';
+import { ParleyError } from '../core/errors.ts';
+import { REAL_RANDOM } from '../server/real-time.ts';
+import { say } from './output.ts';
+
+export function keyCommand(): Command {
+  const create = new Command('create')
+    .description('create a key file for a new server or cluster')
+    .argument('<file>', 'output path; an existing file is never overwritten')
+    .action(async (file: string) => {
+      const { openKeyFile } = await import('../storage-engine/key-file.ts');
+      const { path, created } = openKeyFile(resolve(file), {
+        isDataDirectoryNew: true,
+        random: REAL_RANDOM,
+      });
+      if (!created)
+        throw new ParleyError(
+          'BAD_FIELD',
+          `${path} already exists, and existing data may depend on it`,
+        );
+      say(`Created a new key file: ${path}`);
+      say('Save a copy in a safe place: the data cannot be read without it.');
+    });
+  return new Command('key').description('manage the key file').addCommand(create);
+}

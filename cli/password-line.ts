@@ -1,0 +1,23 @@
+/** Reads a password from stdin, either piped or typed in a terminal without echo. */
+import { createInterface } from 'node:readline';
+import { Writable } from 'node:stream';
+import type { ReadStream } from 'node:tty';
+import { ParleyError } from '../core/errors.ts';
+
+export async function passwordLine(
+  input: NodeJS.ReadableStream & Partial<Pick<ReadStream, 'isTTY'>>,
+  prompt: (text: string) => void,
+): Promise<string> {
+  const isTyped = input.isTTY === true;
+  // In terminal mode, readline turns off echo and writes the typed text to `output` instead.
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input, ...(isTyped ? { output, terminal: true } : {}) });
+  if (isTyped) prompt('New password (input is hidden): ');
+  try {
+    for await (const line of lines) if (line !== '') return line;
+  } finally {
+    lines.close();
+    if (isTyped) prompt('\n');
+  }
+  throw new ParleyError('BAD_FIELD', 'no password on standard input: provide it as a single line');
+}

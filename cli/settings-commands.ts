@@ -1,0 +1,101 @@
+/** `parley settings …`: shows the current settings and changes them without a restart. */
+import { Command } from 'commander';
+import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import { ask, tell, withJson } from './asking.ts';
+import type { JsonOption } from './asking.ts';
+import { momentOf, out, say, table } from './output.ts';
+
+type Setting = Awaited<ReturnType<AdminCalls['listSettings']>>['settings'][number];
+
+export function settingsCommand(): Command {
+  const settings = new Command('settings').description(
+    'view settings and change them without a restart',
+  );
+  settings.addCommand(list());
+  settings.addCommand(set());
+  settings.addCommand(unset());
+  return settings;
+}
+
+function list(): Command {
+  const command = new Command('list')
+    .description('list live settings and the source of each value')
+    .argument('[text]', 'filter by part of the name')
+    .option('--all', 'include settings that require a restart');
+  return withJson(command).action(
+    async (text: string | undefined, options: JsonOption & { all?: boolean }) => {
+      const { settings } = await ask(command, (admin) => admin.listSettings({}));
+      const wanted = (text ?? '').toUpperCase().replaceAll(/[^A-Z0-9]+/g, '_');
+      const shown = settings.filter(
+        ({ name, live }) => (live || options.all === true) && name.includes(wanted),
+      );
+      tell(options, shown, () => {
+        if (shown.length === 0)
+          return say('No matching settings. Use --all to include settings that require a restart.');
+        out(table(['SETTING', 'FROM', 'VALUE'], shown.map(rowOf)));
+      });
+    },
+  );
+}
+
+function set(): Command {
+  const command = new Command('set')
+    .description('change settings atomically; all nodes apply them within seconds')
+    .argument('<NAME=value...>', 'PARLEY_SIGNUP=invite');
+  return withJson(command).action(async (given: string[], options: JsonOption) => {
+    const [name = '', value = ''] = given;
+    // Also accept the name and value as two separate arguments, which is how users who have not read the help tend to
+    // type them.
+    const isApart = given.length === 2 && !name.includes('=') && !value.includes('=');
+    const wanted = isApart ? [`${name}=${value}`] : given;
+    const answer = await ask(command, (admin) => admin.setSettings({ set: wanted }));
+    tell(options, answer.settings, () => told(answer.settings));
+  });
+}
+
+function unset(): Command {
+  const command = new Command('unset')
+    .description('revert settings to the values that the nodes were started with')
+    .argument('<NAME...>', 'PARLEY_SIGNUP');
+  return withJson(command).action(async (names: string[], options: JsonOption) => {
+    const answer = await ask(command, (admin) => admin.setSettings({ unset: names }));
+    tell(options, answer.settings, () => told(answer.settings));
+  });
+}
+
+function told(settings: readonly Setting[]): void {
+  out(table(['SETTING', 'FROM', 'VALUE'], settings.map(rowOf)));
+  say('All nodes will apply the change within seconds.');
+}
+
+const ORIGINS: Readonly<Record<string, string>> = {
+  flag: 'command line',
+  environment: 'environment',
+  file: 'settings file',
+  default: 'default',
+};
+
+function rowOf({ name, type, unit, value, origin, setTimeMs }: Setting): readonly string[] {
+  const from = origin === 'settings' ? `set ${momentOf(setTimeMs)}` : (ORIGINS[origin] ?? origin);
+  if (type === 'secret') return [name, from, origin === 'default' ? '' : '(secret)'];
+  return [name, from, type === 'integer' ? value + inWords(Number(value), unit) : value];
+}
+
+const LARGER: Readonly<Record<string, readonly (readonly [size: number, name: string])[]>> = {
+  ms: [
+    [86_400_000, 'days'],
+    [3_600_000, 'hours'],
+    [60_000, 'minutes'],
+  ],
+  bytes: [
+    [2 ** 30, 'GiB'],
+    [2 ** 20, 'MiB'],
+  ],
+};
+
+/** Uses a larger unit where possible, because 172800000 ms is hard to read as two days. */
+function inWords(value: number, unit: string): string {
+  const [size = 1, name = unit] =
+    (LARGER[unit] ?? []).find(([one]) => value >= one && value % one === 0) ?? [];
+  return size === 1 ? ` ${unit}`.trimEnd() : ` ${unit} (${value / size} ${name})`;
+}

@@ -1,0 +1,100 @@
+/** `parley trace`: shows why a message was delayed, hop by hop. */
+import { Command } from 'commander';
+import type { Plain } from '../proto/codec.ts';
+import type {
+  TracedHop,
+  TracedRecipient,
+  TraceMessageResponse,
+} from '../proto/gen/parley/admin/v1/trace_pb.ts';
+import { ask, tell, withJson } from './asking.ts';
+import type { JsonOption } from './asking.ts';
+import { out, say, shown } from './output.ts';
+
+interface TraceOptions extends JsonOption {
+  readonly user?: string;
+}
+
+const WORDS: Readonly<Record<string, string>> = {
+  written: 'written',
+  accepted: 'received by a gateway',
+  stamped: 'appended to the log',
+  stored: 'committed and acknowledged',
+  arrived: 'reached recipient’s gateway',
+  acknowledged: 'delivered to a device',
+  delivered: 'delivered to a device',
+  read: 'read',
+  pushed: 'notification',
+  disk: 'slow disk sync',
+  store: 'store stalled',
+  gateway: 'gateway stalled',
+};
+const WORD_COLUMNS = Math.max(...Object.values(WORDS).map((word) => word.length));
+const LATER_COLUMNS = 9;
+
+export function traceCommand(): Command {
+  const command = new Command('trace')
+    .description('trace the delivery of a message and show the latency of each hop')
+    .argument('<message>', 'message ID (msg_…), or conversation ID and sequence number (cnv_…/12)')
+    .option('--user <user>', 'show only this recipient (username or user ID)');
+  return withJson(command).action(async (message: string, options: TraceOptions) => {
+    const answer = await ask(command, (admin) =>
+      admin.traceMessage({ message, user: options.user ?? '' }),
+    );
+    tell(options, answer, () => {
+      out(inWords(answer).map(shown).join('\n'));
+      for (const what of answer.unknown) say(`Unknown: ${what}.`);
+    });
+  });
+}
+
+export function inWords(trace: Plain<TraceMessageResponse>): readonly string[] {
+  const { messageId, conversationId, sequence, hops, to, slow } = trace;
+  const { senderName, senderId, senderDeviceId } = trace;
+  const stampedMs = hops.find(({ what }) => what === 'stamped')?.timeMs ?? 0;
+  const day = new Date(stampedMs).toISOString().slice(0, 10);
+  const rest = trace.recipients - to.length;
+  return [
+    `message ${messageId}, ${sequence} of ${conversationId}`,
+    `from ${senderName || senderId} (${senderDeviceId}), ${day} UTC`,
+    ...linesOf(hops, undefined),
+    `delivered to ${trace.delivered} of ${trace.recipients}, read by ${trace.read}`,
+    ...to.flatMap((one) => [headOf(one), ...linesOf(one.hops, stampedMs)]),
+    ...(rest > 0 && to.length > 1 ? [`and ${rest} more: use --user to show one recipient`] : []),
+    ...(slow.length > 0 ? ['concurrent slowdowns', ...linesOf(slow, undefined, true)] : []),
+  ];
+}
+
+function headOf({ userName, userId, state, connected }: Plain<TracedRecipient>): string {
+  const now =
+    connected.length === 0 ? 'not connected now' : `connected now: ${connected.join(', ')}`;
+  return `${userName || userId}: ${state}${state === 'waiting' ? `, ${now}` : ''}`;
+}
+
+/** Formats each hop with the time since the previous line, or with its own duration. */
+function linesOf(
+  hops: readonly Plain<TracedHop>[],
+  sinceMs: number | undefined,
+  isOwnTime = false,
+): readonly string[] {
+  let beforeMs = sinceMs;
+  return hops.map(({ what, timeMs, tookMs, node, deviceId, text }) => {
+    const laterMs = isOwnTime ? tookMs : timeMs - (beforeMs ?? timeMs);
+    const later =
+      beforeMs === undefined && !isOwnTime ? '' : `${isOwnTime ? '' : '+'}${lasting(laterMs)}`;
+    beforeMs = timeMs;
+    const where = [node === 0 ? '' : `node ${node}`, deviceId, text].filter(Boolean).join(', ');
+    const time = new Date(timeMs).toISOString().slice(11, 23);
+    const word = (WORDS[what] ?? what).padEnd(WORD_COLUMNS);
+    return `  ${time}  ${later.padEnd(LATER_COLUMNS)} ${word}  ${where}`.trimEnd();
+  });
+}
+
+/** Formats a duration in a natural unit. */
+function lasting(ms: number): string {
+  const whole = Math.max(0, ms);
+  if (whole < 1000) return `${whole} ms`;
+  if (whole < 120_000) return `${(whole / 1000).toFixed(1)} s`;
+  return whole < 7_200_000
+    ? `${Math.round(whole / 60_000)} min`
+    : `${Math.round(whole / 3_600_000)} h`;
+}

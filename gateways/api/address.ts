@@ -1,0 +1,40 @@
+/**
+ * Callers address a conversation by ID, or a direct conversation as `direct:usr_x`. That form can be used anywhere in
+ * place of the derived ID, even before the conversation exists.
+ */
+import { ParleyError } from '../../core/errors.ts';
+import { directConversationRaw, encodeId, parseId } from '../../core/ids.ts';
+import type { Caller } from './caller.ts';
+import { FOCUS_CONVERSATIONS_MAX } from './limits.ts';
+import { badField } from './refusals.ts';
+
+export interface Address {
+  readonly conversation: Uint8Array;
+  readonly conversationId: string;
+  /** The other user, if the address used the direct form. The caller's own ID means notes to self. */
+  readonly peer?: Uint8Array;
+}
+
+const DIRECT = 'direct:';
+
+/** Throws BAD_ID with the field name if the address is invalid. */
+export function parseAddress(text: string, caller: Uint8Array, field: string): Address {
+  if (text.startsWith('usr_'))
+    throw new ParleyError('BAD_ID', `${field} names a user: write ${DIRECT}${text}`, { field });
+  if (!text.startsWith(DIRECT))
+    return { conversation: parseId('cnv', text, field), conversationId: text };
+  const peer = parseId('usr', text.slice(DIRECT.length), field);
+  const conversation = directConversationRaw(caller, peer);
+  return { conversation, conversationId: encodeId('cnv', conversation), peer };
+}
+
+/** Returns the conversation IDs, regardless of which address form the client used. */
+export function parseConversations(
+  names: readonly string[],
+  caller: Caller,
+  field: string,
+): readonly string[] {
+  if (names.length > FOCUS_CONVERSATIONS_MAX)
+    throw badField(field, `has more than ${FOCUS_CONVERSATIONS_MAX}`);
+  return names.map((name, i) => parseAddress(name, caller.user, `${field}[${i}]`).conversationId);
+}

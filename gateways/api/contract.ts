@@ -1,0 +1,77 @@
+/** The types shared by the API methods and the live protocol. */
+import type { Plain, Sparse } from '../../proto/codec.ts';
+import type {
+  ClientFrame as ClientFrameMessage,
+  ServerFrame as ServerFrameMessage,
+} from '../../proto/gen/parley/client/v1/session_pb.ts';
+import type { Content as ContentMessage } from '../../proto/gen/parley/v1/content_pb.ts';
+import type { ConnectionLimits } from './limits.ts';
+import type { MethodName } from './method-names.ts';
+
+export type ClientFrame = Plain<ClientFrameMessage>;
+export type ServerFrame = Exclude<Sparse<ServerFrameMessage>, Uint8Array>;
+export type Content = Plain<ContentMessage>;
+
+/** The context shared by all connections of a gateway. It contains only functions and numbers, no services. */
+export interface Surroundings {
+  readonly limits: ConnectionLimits;
+  readonly featureLevel: number;
+  readonly features: readonly string[];
+  readonly shardCount: number;
+  /** True if user messages are checked against the operator's rules before they are sent. */
+  readonly judgesMessages: boolean;
+  epoch(): number;
+  wallMs(): number;
+  /** For each shard, the index up to which this gateway has received all data addressed to it. */
+  feedPositions(): readonly number[];
+  contentBytes(content: Content): Uint8Array;
+  payloadHash(clientMessageId: Uint8Array, body: Uint8Array): Uint8Array;
+  /** Returns 16 unpredictable bytes formatted as a UUID. */
+  newUuid(): Uint8Array;
+  /** Reads a call's request in the connection's encoding. */
+  readRequest(method: MethodName, request: unknown): unknown;
+  /** Counts a request against the user's limit across all connections and, with shared counts, across all nodes. */
+  takeRequest(
+    limit: 'live' | 'requests',
+    userId: string,
+  ): { readonly isGranted: boolean; readonly resetMs: number };
+  /** Whether a group has 100 or more members, based on the rows seen so far. */
+  isLargeGroup(conversation: Uint8Array): boolean;
+  /** Called when the user changes their status or its visibility. */
+  statusChanged(user: Uint8Array): void;
+  /** Returns the time of the conversation's latest push seen by this gateway, or 0 if none. */
+  lastSeenMs(conversation: Uint8Array): number;
+  readonly quality: ServiceSeen;
+}
+
+/** Service quality events observed by connections. */
+export interface ServiceSeen {
+  /** Called when a reconnecting device has caught up. */
+  synced(tookMs: number): void;
+  /** A check found conversations with changes that had not been pushed. */
+  missedPushes(conversations: number): void;
+  /** A device has messages that are missing from the log. */
+  lostMessages(count: number): void;
+  /** Records how long the client spent trying to connect before this connection was established. */
+  outage(ms: number): void;
+}
+
+/** A user's presence as visible to others. */
+export interface ShownPresence {
+  readonly userId: string;
+  readonly status: string;
+  /** 0 if the user is online, has never been seen, or hides their last-seen time. */
+  readonly lastSeenTimeMs: number;
+  /** The time of the last profile change. Absent if there was no recent change. */
+  readonly updateTimeMs?: number;
+}
+
+/** The response of a unary method: protobuf bytes from the store, or a plain object. */
+export type Response = Uint8Array | object;
+
+export interface ReportedMark {
+  readonly conversation: Uint8Array;
+  readonly conversationId: string;
+  readonly deliveredThrough: number;
+  readonly readThrough: number;
+}

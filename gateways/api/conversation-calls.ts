@@ -1,0 +1,436 @@
+/**
+ * Calls that modify a conversation. Each becomes one command in the conversation's log, after which the conversation is
+ * read to build the response.
+ */
+import { COMMAND_KIND, type GroupSettings } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { ROLE } from '../../core/facts.ts';
+import { compareBytes, isZero } from '../../core/bytes.ts';
+import { decodeUuid, encodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type * as requests from '../../proto/gen/parley/client/v1/conversations_pb.ts';
+import type { FitsAnswer, MembersAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type { ConversationSettings, Me } from '../../proto/gen/parley/v1/types_pb.ts';
+import { parseAddress, type Address } from './address.ts';
+import { joinIds } from './changes.ts';
+import {
+  DESCRIPTION_CODE_POINTS_MAX,
+  HIDE_MAX,
+  KEEP_MS_MAX,
+  KEEP_MS_MIN,
+  MEMBERS_REQUEST_MAX,
+  MEMBERS_UNJUDGED_MAX,
+  SLOW_MODE_MS_MAX,
+} from './limits.ts';
+import { enableEncryption } from './enable-encryption.ts';
+import { isEncrypted, mustHaveKeys } from './encryption-rules.ts';
+import { endGuests } from './guests.ts';
+import { LEVEL, mustBeKnown } from './known-level.ts';
+import { markCommand } from './mark-command.ts';
+import { namePicture } from './media-calls.ts';
+import { offersEncryption } from './offered.ts';
+import { badField, checkCount, oneOf } from './refusals.ts';
+import { command, passOn, query, unknownUsers, type Ask, type Routine } from './routine.ts';
+import type { Caller } from './caller.ts';
+import type { Surroundings } from './contract.ts';
+import { checkText, nameFrom } from './text-rules.ts';
+
+export interface Changed {
+  readonly response: Uint8Array | object;
+  /** True if the change had already been made, so nothing was appended. */
+  readonly replayed: boolean;
+}
+
+const ROLES = ['member', 'admin', 'owner'] as const;
+const NOTIFY = ['all', 'mentions', 'none'] as const;
+const MY_FIELDS = [
+  'notify',
+  'muteUntilMs',
+  'archived',
+  'pinned',
+  'markedUnread',
+  'clearedThrough',
+] as const;
+const CONVERSATION_FIELDS = [
+  'name',
+  'description',
+  'pictureMediaId',
+  'settings',
+  'keepMs',
+] as const;
+
+export function* createGroup(
+  request: Plain<requests.CreateConversationRequest>,
+  caller: Caller,
+  surroundings: Pick<Surroundings, 'features'>,
+): Routine<Changed> {
+  const requestId = decodeUuid(request.requestId);
+  if (requestId === undefined || isZero(requestId))
+    throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
+  const isSealed = wantsEncryption(request, surroundings);
+  const name = isSealed ? '' : nameFrom(request.name, 'name');
+  const members = parseUsers(request.members, 'members').filter(
+    (user) => compareBytes(user, caller.user) !== 0,
+  );
+  const settings = parseSettings(request.settings);
+  const key = groupConversationRaw(caller.user, requestId);
+  yield* mustFit(key, members, caller, { creates: true, ifVersion: 0 });
+  yield* mustExist(members);
+  yield* mustBeOpenTo(caller, members);
+  if (isSealed) {
+    yield* mustHaveKeys([caller.user, ...members], caller);
+    // Replicas that do not support encryption would create an unencrypted group.
+    yield* mustBeKnown(key, caller, LEVEL.sealed);
+  }
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.createGroup,
+      ...header(key, caller),
+      requestId,
+      name,
+      members,
+      settings,
+      isSealed,
+    }),
+  );
+  const response = yield* getConversation(key, caller);
+  return { response, replayed: commit.replayed };
+}
+
+export function* updateConversation(
+  request: Plain<requests.UpdateConversationRequest>,
+  caller: Caller,
+): Routine<Changed> {
+  const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const given = request.conversation;
+  // Only an explicit mask turns on encryption, because the change is permanent.
+  if (request.updateMask.includes('encryption')) {
+    const ifVersion = versionOf(request.ifMatch);
+    const { replayed } = yield* enableEncryption(request, { key: conversation, ifVersion }, caller);
+    return { response: yield* getConversation(conversation, caller), replayed };
+  }
+  const fields = maskOf(request.updateMask, CONVERSATION_FIELDS, (field) => {
+    const value = given?.[field];
+    return value !== undefined && value !== '' && value !== 0;
+  });
+  const name = fields.has('name') ? nameFrom(given?.name ?? '', 'conversation.name') : undefined;
+  const picture = given?.pictureMediaId ?? '';
+  if (picture !== '') {
+    parseId('med', picture, 'conversation.pictureMediaId');
+    yield* namePicture(conversation, picture, caller);
+  }
+  const description = fields.has('description') ? descriptionFrom(given) : undefined;
+  if (description !== undefined) yield* mustBeKnown(conversation, caller);
+  const keepMs = fields.has('keepMs') ? keepMsFrom(given) : undefined;
+  if (keepMs !== undefined) yield* mustBeKnown(conversation, caller, LEVEL.kept);
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.updateConversation,
+      ...header(conversation, caller),
+      ifVersion: versionOf(request.ifMatch),
+      ...(name === undefined ? {} : { name }),
+      ...(description === undefined ? {} : { description }),
+      ...(fields.has('pictureMediaId') ? { pictureMediaId: picture } : {}),
+      ...(fields.has('settings') ? { settings: wholeSettings(given?.settings) } : {}),
+      ...(keepMs === undefined ? {} : { keepMs }),
+    }),
+  );
+  return {
+    response: yield* getConversation(conversation, caller),
+    replayed: commit.replayed,
+  };
+}
+
+export function* closeConversation(
+  request: Plain<requests.CloseConversationRequest>,
+  caller: Caller,
+): Routine<Changed> {
+  const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.closeConversation,
+      ...header(conversation, caller),
+      ifVersion: versionOf(request.ifMatch),
+    }),
+  );
+  return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
+}
+
+export function* addMembers(
+  request: Plain<requests.AddMembersRequest>,
+  caller: Caller,
+): Routine<Changed> {
+  const address = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const users = parseUsers(request.userIds, 'userIds');
+  if (users.length === 0) throw badField('userIds', 'is empty');
+  const role = ROLE[oneOf(request.role, ROLES, 'role')];
+  const ifVersion = versionOf(request.ifMatch);
+  yield* mustFit(address.conversation, users, caller, { creates: false, ifVersion });
+  yield* mustExist(users);
+  yield* mustBeOpenTo(caller, users);
+  if (yield* isEncrypted(address.conversation, caller)) yield* mustHaveKeys(users, caller);
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.addMembers,
+      ...header(address.conversation, caller),
+      ifVersion,
+      users,
+      role,
+    }),
+  );
+  const response = yield* membersChanged(address, users, caller, commit.sequence);
+  return { response, replayed: commit.replayed };
+}
+
+/** Rejects with BLOCKED, because a new group could otherwise be used to bypass a block. */
+function* mustBeOpenTo(caller: Caller, users: readonly Uint8Array[]): Routine<void> {
+  const [blocked] = yield [{ ask: 'blocked', users, caller }];
+  const [first] = blocked as readonly Uint8Array[];
+  if (first !== undefined)
+    throw new ParleyError('BLOCKED', 'one of you has blocked the other', {
+      userId: encodeId('usr', first),
+    });
+}
+
+export function* updateMember(
+  request: Plain<requests.UpdateMemberRequest>,
+  caller: Caller,
+): Routine<Changed> {
+  const address = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const user = parseUser(request.userId, caller, 'userId');
+  if (request.role === '') throw badField('role', 'is missing');
+  const role = ROLE[oneOf(request.role, ROLES, 'role')];
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.setRole,
+      ...header(address.conversation, caller),
+      ifVersion: versionOf(request.ifMatch),
+      user,
+      role,
+    }),
+  );
+  const response = yield* membersChanged(address, [user], caller, commit.sequence);
+  return { response, replayed: commit.replayed };
+}
+
+/** Removing yourself is the same as leaving the group. */
+export function* removeMember(
+  request: Plain<requests.RemoveMemberRequest>,
+  caller: Caller,
+): Routine<Changed> {
+  const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const user = parseUser(request.userId, caller, 'userId');
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.removeMember,
+      ...header(conversation, caller),
+      ifVersion: versionOf(request.ifMatch),
+      user,
+    }),
+  );
+  // Skip this if the user was not a member of this group, because they may be a guest in another group.
+  if (!commit.replayed) yield* endGuests([user]);
+  return { response: { members: [], sequence: commit.sequence }, replayed: commit.replayed };
+}
+
+export function* setMyState(
+  request: Plain<requests.SetMyStateRequest>,
+  caller: Caller,
+): Routine<Changed> {
+  const { conversation } = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const me: Partial<Plain<Me>> = request.me ?? {};
+  const { hide } = request;
+  if (hide.length > HIDE_MAX) throw badField('hide', `has more than ${HIDE_MAX} messages`);
+  const isSet = (field: (typeof MY_FIELDS)[number]): boolean => Boolean(me[field]);
+  const isHideAlone = hide.length > 0 && request.updateMask.length === 0 && !MY_FIELDS.some(isSet);
+  const fields = isHideAlone ? new Set<string>() : maskOf(request.updateMask, MY_FIELDS, isSet);
+  const notify = oneOf(me.notify ?? '', NOTIFY, 'me.notify');
+  checkCount(me.muteUntilMs ?? 0, 'me.muteUntilMs');
+  const clearedThrough = me.clearedThrough ?? 0;
+  checkCount(clearedThrough, 'me.clearedThrough');
+  if (hide.length > 0) yield* hideMessages(conversation, hide, caller);
+  if (isHideAlone)
+    return { response: yield* getConversation(conversation, caller), replayed: false };
+  // Unread counts cover everything above the read marker, so mark the cleared messages as read.
+  if (fields.has('clearedThrough') && clearedThrough > 0)
+    yield* command(markCommand(caller.user, conversation, 0, clearedThrough));
+  const commit = yield* command(
+    encodeCommand({
+      kind: COMMAND_KIND.setMyState,
+      ...header(conversation, caller),
+      ...(fields.has('notify') ? { notify: NOTIFY.indexOf(notify) } : {}),
+      ...(fields.has('muteUntilMs') ? { muteUntilMs: me.muteUntilMs ?? 0 } : {}),
+      ...(fields.has('archived') ? { archived: me.archived ?? false } : {}),
+      ...(fields.has('pinned') ? { pinned: me.pinned ?? false } : {}),
+      ...(fields.has('markedUnread') ? { markedUnread: me.markedUnread ?? false } : {}),
+      ...(fields.has('clearedThrough') ? { clearedThrough } : {}),
+    }),
+  );
+  return { response: yield* getConversation(conversation, caller), replayed: commit.replayed };
+}
+
+export function header(
+  key: Uint8Array,
+  caller: Caller,
+): { timeMs: 0; key: Uint8Array; caller: Uint8Array } {
+  return { timeMs: 0, key, caller: caller.user };
+}
+
+export function* getConversation(key: Uint8Array, caller: Caller): Routine<Uint8Array> {
+  const request = { conversationId: encodeId('cnv', key) };
+  return yield* passOn({ method: 'Conversations.Get', key, caller, request });
+}
+
+/** Sends one command per message. If one is rejected, the earlier messages stay hidden. */
+function* hideMessages(
+  key: Uint8Array,
+  sequences: readonly number[],
+  caller: Caller,
+): Routine<void> {
+  yield* mustBeKnown(key, caller);
+  yield [...new Set(sequences)].map((sequence, i): Ask => {
+    if (sequence < 1) throw badField(`hide[${i}]`, 'is no sequence');
+    const kind = COMMAND_KIND.hideMessage;
+    return { ask: 'command', bytes: encodeCommand({ kind, ...header(key, caller), sequence }) };
+  });
+}
+
+function* membersChanged(
+  address: Address,
+  users: readonly Uint8Array[],
+  caller: Caller,
+  sequence: number,
+): Routine<object> {
+  const answer = yield* query<Plain<MembersAnswer>>({
+    method: 'Link.Members',
+    key: address.conversation,
+    caller,
+    request: {
+      conversationId: address.conversationId,
+      userIds: users.map((user) => encodeId('usr', user)),
+    },
+  });
+  return { members: answer.members, sequence };
+}
+
+/**
+ * First checks with the store that the group has room for the new members. Looking them up in the accounts database is
+ * more expensive, and would be wasted if the call were then rejected.
+ */
+function* mustFit(
+  key: Uint8Array,
+  users: readonly Uint8Array[],
+  caller: Caller,
+  call: { readonly creates: boolean; readonly ifVersion: number },
+): Routine<void> {
+  if (users.length <= MEMBERS_UNJUDGED_MAX) return;
+  const conversationId = encodeId('cnv', key);
+  const request = { conversationId, users: joinIds(users), ...call };
+  yield* query<Plain<FitsAnswer>>({ method: 'Link.Fits', key, caller, request });
+}
+
+export function* mustExist(users: readonly Uint8Array[]): Routine<void> {
+  const unknown = yield* unknownUsers(users);
+  const [first] = unknown;
+  if (first !== undefined) {
+    const userId = encodeId('usr', first);
+    throw new ParleyError('USER_UNKNOWN', `there is no user ${userId}`, { userId });
+  }
+}
+
+function parseUser(text: string, caller: Caller, field: string): Uint8Array {
+  return text === 'me' ? caller.user : parseId('usr', text, field);
+}
+
+function descriptionFrom(given: { readonly description: string } | undefined): string {
+  const description = given?.description ?? '';
+  const field = 'conversation.description';
+  checkText(description, { field, max: DESCRIPTION_CODE_POINTS_MAX, mayBeEmpty: true });
+  return description;
+}
+
+function keepMsFrom(given: { readonly keepMs: number } | undefined): number {
+  const keepMs = given?.keepMs ?? 0;
+  if (keepMs !== 0 && (keepMs < KEEP_MS_MIN || keepMs > KEEP_MS_MAX))
+    throw badField('conversation.keepMs', 'is not between an hour and 100 years');
+  return keepMs;
+}
+
+/** Returns the users in the given order, without duplicates. */
+function parseUsers(texts: readonly string[], field: string): Uint8Array[] {
+  if (texts.length > MEMBERS_REQUEST_MAX)
+    throw badField(field, `has more than ${MEMBERS_REQUEST_MAX} users`);
+  return [...new Set(texts)].map((text, i) => parseId('usr', text, `${field}[${i}]`));
+}
+
+function wantsEncryption(
+  { encryption, name }: Plain<requests.CreateConversationRequest>,
+  { features }: Pick<Surroundings, 'features'>,
+): boolean {
+  if (oneOf(encryption, ['none', 'mls'], 'encryption') === 'none') return false;
+  if (!offersEncryption(features))
+    throw new ParleyError('FEATURE_DISABLED', 'this server does not offer end-to-end encryption', {
+      field: 'encryption',
+    });
+  if (name !== '')
+    throw new ParleyError(
+      'ENCRYPTION_MISMATCH',
+      'the server would read this name: members of an encrypted group tell it each other',
+      { field: 'name' },
+    );
+  return true;
+}
+
+function parseSettings(settings: Plain<ConversationSettings> | undefined): GroupSettings {
+  const slowModeMs = settings?.slowModeMs ?? 0;
+  if (slowModeMs < 0 || slowModeMs > SLOW_MODE_MS_MAX)
+    throw badField('settings.slowModeMs', 'is not between 0 and a day');
+  return {
+    historyAll: oneOf(settings?.history ?? '', ['from_join', 'all'], 'settings.history') === 'all',
+    sendAdminsOnly: oneOf(settings?.send ?? '', ['all', 'admins'], 'settings.send') === 'admins',
+    addMembersToo: oneOf(settings?.add ?? '', ['admins', 'all'], 'settings.add') === 'all',
+    slowModeMs,
+  };
+}
+
+/**
+ * Settings must be given in full. An omitted setting would fall back to its default, which could open an admin-only
+ * group to everyone.
+ */
+function wholeSettings(settings: Plain<ConversationSettings> | undefined): GroupSettings {
+  for (const name of ['history', 'send', 'add'] as const)
+    if ((settings?.[name] ?? '') === '')
+      throw badField(`conversation.settings.${name}`, 'is missing: settings are changed together');
+  return parseSettings(settings);
+}
+
+/** Returns the fields to update: those in the mask or, without a mask, those that are set. */
+function maskOf<F extends string>(
+  mask: readonly string[],
+  known: readonly F[],
+  isSet: (field: F) => boolean,
+): ReadonlySet<F> {
+  if (mask.length === 0) {
+    const set = known.filter(isSet);
+    if (set.length === 0) throw badField('updateMask', 'names nothing that changes');
+    return new Set(set);
+  }
+  const fields = new Set<F>();
+  for (const name of mask) {
+    const field = known.find((candidate) => candidate === name);
+    if (field === undefined) throw badField('updateMask', `names ${name}, which cannot be changed`);
+    fields.add(field);
+  }
+  return fields;
+}
+
+/** Returns 0 if any version is acceptable. A non-numeric etag cannot have come from this server. */
+function versionOf(etag: string): number {
+  if (etag === '' || etag === '*') return 0;
+  const [, digits = '0'] = /^"?([0-9]{1,15})"?$/.exec(etag) ?? [];
+  const version = Number(digits);
+  if (version === 0)
+    throw new ParleyError('VERSION_CONFLICT', 'the conversation changed since it was read');
+  return version;
+}

@@ -1,0 +1,351 @@
+/**
+ * Dispatches unary methods for both `call` frames and REST. Each method becomes a routine. Reads are forwarded to the
+ * store unchanged, writes become commands, and account methods go to the identity service.
+ */
+import { ParleyError } from '../../core/errors.ts';
+import { encodeId, messageIdRaw } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type {
+  Commit as CommitMessage,
+  ReportRequest,
+} from '../../proto/gen/parley/client/v1/messages_pb.ts';
+import type { GetInviteRequest } from '../../proto/gen/parley/client/v1/conversations_pb.ts';
+import type { CreateGuestRequest } from '../../proto/gen/parley/client/v1/users_pb.ts';
+import type {
+  GetPresenceRequest,
+  SetPresenceRequest,
+} from '../../proto/gen/parley/client/v1/presence_pb.ts';
+import type { CreateReportRequest } from '../../proto/gen/parley/client/v1/users_pb.ts';
+import { parseAddress } from './address.ts';
+import { press, run } from './bot-calls.ts';
+import { isBot, mayCallAsBot } from './bots.ts';
+import * as calls from './conversation-calls.ts';
+import { mayCall } from './guests.ts';
+import { hookCall, isOfHooks } from './hook-calls.ts';
+import * as invites from './invite-calls.ts';
+import { inWordsOf, judgementOf, type Judgement } from './judged-send.ts';
+import { isOfKeys, keyCall } from './key-calls.ts';
+import { MARKS_PER_REPORT_MAX } from './limits.ts';
+import { listConversations, type ListRequest } from './listing.ts';
+import { markCommand } from './mark-command.ts';
+import { mediaCall, mediaChanged } from './media-calls.ts';
+import {
+  isIdentityMethod,
+  isMediaMethod,
+  isRead,
+  type IdentityMethod,
+  type MethodName,
+  type ReadMethod,
+  type WriteMethod,
+} from './method-names.ts';
+import { mustBeOffered } from './offered.ts';
+import { getPresence, setPresence } from './presence-calls.ts';
+import { badField } from './refusals.ts';
+import { createReport } from './report-calls.ts';
+import { command, passOn, waitForSpace, type Ask, type Routine } from './routine.ts';
+import { searchMessages, type SearchRequest } from './search-calls.ts';
+import { prepareSend, type PreparedSend, type SendRequest } from './send.ts';
+import type { Caller, Commit } from './caller.ts';
+import type { Response, Surroundings, ReportedMark } from './contract.ts';
+import type { Position } from './sync-token.ts';
+
+export interface CallOutcome {
+  readonly response: Response;
+  /** True if the write had already been performed. */
+  readonly replayed: boolean;
+  /** The device's sync position once it has stored the response. Set only on the last page of ListConversations. */
+  readonly position?: Position;
+}
+
+/** Returns the routine for a call. The request has been decoded with the method's own type. */
+export function dispatch(
+  method: MethodName,
+  request: unknown,
+  caller: Caller,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  mustBeOffered(method, request, surroundings);
+  mayCall(caller, method, request);
+  mayCallAsBot(caller, method);
+  if (isOfHooks(method)) return hookCall(method, request, caller);
+  if (isOfKeys(method)) return keyCall(method, request as object, caller);
+  if (isIdentityMethod(method)) return identityCall(method, request as object, caller);
+  if (isMediaMethod(method)) return mediaCall(method, request as object, caller);
+  if (isRead(method)) return read(method, request as ReadRequest, caller, surroundings);
+  if (method === 'Conversations.GetInvite')
+    return dispatchPublic(method, request as object, surroundings);
+  return write(method, request, caller, surroundings);
+}
+
+function write(
+  method: WriteMethod,
+  request: unknown,
+  caller: Caller,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  // Requests were decoded with the method's descriptor, so these casts are safe.
+  switch (method) {
+    case 'Messages.Send':
+      return sendCall(request as SendRequest, caller, surroundings);
+    case 'Messages.Report':
+      return report(request as Plain<ReportRequest>, caller, surroundings);
+    case 'Messages.Search':
+      return searchMessages(request as SearchRequest, caller);
+    case 'Sync.ListConversations':
+      return list(request as ListRequest, caller, surroundings);
+    case 'Conversations.Create':
+      return calls.createGroup(
+        request as Parameters<typeof calls.createGroup>[0],
+        caller,
+        surroundings,
+      );
+    case 'Conversations.Update':
+      return calls.updateConversation(
+        request as Parameters<typeof calls.updateConversation>[0],
+        caller,
+      );
+    case 'Conversations.Close':
+      return calls.closeConversation(
+        request as Parameters<typeof calls.closeConversation>[0],
+        caller,
+      );
+    case 'Conversations.AddMembers':
+      return calls.addMembers(request as Parameters<typeof calls.addMembers>[0], caller);
+    case 'Conversations.UpdateMember':
+      return calls.updateMember(request as Parameters<typeof calls.updateMember>[0], caller);
+    case 'Conversations.RemoveMember':
+      return calls.removeMember(request as Parameters<typeof calls.removeMember>[0], caller);
+    case 'Conversations.SetMyState':
+      return calls.setMyState(request as Parameters<typeof calls.setMyState>[0], caller);
+    case 'Conversations.CreateInvite':
+      return invites.createInvite(
+        request as Parameters<typeof invites.createInvite>[0],
+        caller,
+        surroundings,
+      );
+    case 'Conversations.RevokeInvite':
+      return invites.revokeInvite(request as Parameters<typeof invites.revokeInvite>[0], caller);
+    case 'Conversations.AcceptInvite':
+      return invites.acceptInvite(request as Parameters<typeof invites.acceptInvite>[0], caller);
+    case 'Presence.Get':
+      return getPresence(request as Plain<GetPresenceRequest>, caller, surroundings);
+    case 'Presence.Set':
+      return setPresence(request as Plain<SetPresenceRequest>, caller);
+    case 'Reports.Create':
+      return createReport(request as Plain<CreateReportRequest>, caller);
+    case 'Bots.Press':
+      return press(request as Parameters<typeof press>[0], caller, surroundings);
+    case 'Bots.Run':
+      return run(request as Parameters<typeof run>[0], caller, surroundings);
+  }
+}
+
+/**
+ * Whether the method returns a page of messages or vault entries. A client may request many pages at once, and each
+ * page is sent once the client has read most of the earlier ones. Other responses are not delayed, because newer pushes
+ * could overtake them. Messages include their own version, so they are safe to delay.
+ */
+export function isPage(method: MethodName): boolean {
+  return method === 'Messages.List' || method === 'Messages.ListRows' || method === 'Keys.GetVault';
+}
+
+/** Converts a commit to the form that clients receive. */
+function commitResponse(
+  commit: Commit,
+  conversation: Uint8Array,
+  conversationId: string,
+): Plain<CommitMessage> {
+  const { sequence, timeMs, queued, replayed } = commit;
+  const messageId = encodeId('msg', messageIdRaw(timeMs, sequence, conversation));
+  return { conversationId, sequence, messageId, timeMs, queued, replayed };
+}
+
+interface ReadRequest {
+  readonly conversationId: string;
+}
+
+/** The fields that specify where a page of messages starts. */
+const PLACES: readonly string[] = ['before', 'after', 'around', 'atTimeMs', 'sequence'];
+
+/**
+ * In the first release, 0 meant "not set", and some clients send every field. A 0 is therefore ignored when another
+ * position is set. `before: 0` is ignored even on its own, because nothing precedes the first message.
+ */
+function withoutIdleZeros(request: ReadRequest): ReadRequest {
+  const fields = Object.entries(request);
+  const places = fields.filter(([name, value]) => PLACES.includes(name) && value !== undefined);
+  const idle = places.filter(
+    ([name, value]) => value === 0 && (places.length > 1 || name === 'before'),
+  );
+  if (idle.length === 0) return request;
+  const left = Object.fromEntries(idle.map(([name]) => [name, undefined]));
+  return { ...request, ...left };
+}
+
+/** Reads from one conversation. A direct conversation without messages is treated as empty rather than unknown. */
+function* read(
+  method: ReadMethod,
+  given: ReadRequest,
+  caller: Caller,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  const request = method === 'Messages.List' ? withoutIdleZeros(given) : given;
+  const address = parseAddress(request.conversationId, caller.user, 'conversationId');
+  const { conversation: key, conversationId, peer } = address;
+  try {
+    const asked = { ...request, conversationId };
+    const response = yield* passOn({ method, key, caller, request: asked });
+    if (isPage(method)) yield* waitForSpace();
+    return { response, replayed: false };
+  } catch (error) {
+    const isUncreated = error instanceof ParleyError && error.reason === 'CONVERSATION_UNKNOWN';
+    if (peer === undefined || !isUncreated) throw error;
+    const isOneMessage =
+      method === 'Messages.List' && 'sequence' in request && request.sequence !== undefined;
+    if (isOneMessage) throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message', {});
+    const response = emptyDirect(method, conversationId, peer, surroundings.epoch());
+    return { response, replayed: false };
+  }
+}
+
+function emptyDirect(
+  method: ReadMethod,
+  conversationId: string,
+  peer: Uint8Array,
+  epoch: number,
+): object {
+  const conversation = {
+    conversationId,
+    kind: 'direct',
+    encryption: 'none',
+    peerUserId: encodeId('usr', peer),
+    epoch,
+  };
+  switch (method) {
+    case 'Conversations.Get':
+      return conversation;
+    case 'Sync.SyncConversation':
+      return { conversation, cursor: { epoch, sequence: 0 } };
+    case 'Messages.ListRows':
+      return { cursor: { epoch, sequence: 0 } };
+    case 'Messages.ListReceipts':
+    case 'Messages.ListReactions':
+      throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message', {});
+    default:
+      return {};
+  }
+}
+
+function* sendCall(
+  request: SendRequest,
+  caller: Caller,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  const send = prepareSend(request, caller, surroundings);
+  const judgement = yield* judgementOf(send, caller, surroundings);
+  const commit = yield* committed(send, judgement);
+  yield* mediaChanged(send);
+  return {
+    response: commitResponse(commit, send.conversation, send.conversationId),
+    replayed: commit.replayed,
+  };
+}
+
+function* committed(send: PreparedSend, judgement: Judgement): Routine<Commit> {
+  const bytes = send.command(judgement.veto, judgement.changed);
+  try {
+    return yield* command(bytes);
+  } catch (error) {
+    throw error instanceof ParleyError ? inWordsOf(judgement, error, send) : error;
+  }
+}
+
+/** Ignores markers from another epoch, and markers for conversations that the caller is not in. */
+function* report(
+  request: Plain<ReportRequest>,
+  caller: Caller,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  const marks = parseReport(request, caller, surroundings.epoch());
+  const asks = marks.map(
+    (mark): Ask => ({
+      ask: 'command',
+      bytes: markCommand(caller.user, mark.conversation, mark.deliveredThrough, mark.readThrough),
+    }),
+  );
+  for (const ask of asks) {
+    try {
+      yield [ask];
+    } catch (error) {
+      if (!(error instanceof ParleyError) || !IGNORED_OF_MARKS.has(error.reason)) throw error;
+    }
+  }
+  return { response: {}, replayed: false };
+}
+
+const IGNORED_OF_MARKS: ReadonlySet<string> = new Set(['NOT_A_MEMBER', 'CONVERSATION_UNKNOWN']);
+
+/** Returns this epoch's markers, one per conversation. Throws BAD_ID or BAD_FIELD. */
+export function parseReport(
+  report: Pick<Plain<ReportRequest>, 'delivered' | 'read'>,
+  caller: Caller,
+  epoch: number,
+): readonly ReportedMark[] {
+  if (report.delivered.length + report.read.length > MARKS_PER_REPORT_MAX)
+    throw badField('delivered', `and read have more than ${MARKS_PER_REPORT_MAX} marks`);
+  const merged = new Map<string, ReportedMark>();
+  for (const list of ['delivered', 'read'] as const) {
+    for (const [i, mark] of report[list].entries()) {
+      const field = `${list}[${i}]`;
+      const address = parseAddress(mark.conversationId, caller.user, `${field}.conversationId`);
+      if (mark.sequence < 0) throw badField(`${field}.sequence`, 'is negative');
+      if (mark.epoch !== 0 && mark.epoch !== epoch) continue;
+      const known = merged.get(address.conversationId);
+      const delivered = Math.max(known?.deliveredThrough ?? 0, mark.sequence);
+      // For a bot, a delivered message also counts as read.
+      const read = list === 'read' || isBot(caller) ? mark.sequence : 0;
+      merged.set(address.conversationId, {
+        conversation: address.conversation,
+        conversationId: address.conversationId,
+        deliveredThrough: delivered,
+        readThrough: Math.max(known?.readThrough ?? 0, read),
+      });
+    }
+  }
+  return [...merged.values()];
+}
+
+function* list(
+  request: ListRequest,
+  caller: Caller,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  const { response, position } = yield* listConversations(request, caller, surroundings);
+  return position === undefined
+    ? { response, replayed: false }
+    : { response, replayed: false, position };
+}
+
+function* identityCall(
+  method: IdentityMethod,
+  request: object,
+  caller: Caller | undefined,
+): Routine<CallOutcome> {
+  const [response] = yield [{ ask: 'identity', method, caller, request }];
+  return { response: response as object, replayed: false };
+}
+
+/** Returns the routine for a method that does not require authentication. */
+export function dispatchPublic(
+  method: MethodName,
+  request: object,
+  surroundings: Surroundings,
+): Routine<CallOutcome> {
+  mustBeOffered(method, request, surroundings);
+  if (method === 'Conversations.GetInvite')
+    return invites.lookAtInvite(request as Plain<GetInviteRequest>, surroundings);
+  if (method === 'Auth.CreateGuest')
+    return invites.createGuest(request as Plain<CreateGuestRequest>, surroundings);
+  if (isIdentityMethod(method)) return identityCall(method, request, undefined);
+  throw new ParleyError('TOKEN_INVALID', 'an access token is needed');
+}

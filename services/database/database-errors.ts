@@ -1,0 +1,143 @@
+/** Converts errors from PostgreSQL, connection poolers and the client library, and explains their causes. */
+import { diagnoseNetworkError, diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
+import { ParleyError } from '../../core/errors.ts';
+
+const URL_SETTING = 'PARLEY_POSTGRES_URL';
+const TIMED_OUT = /timeout exceeded when trying to connect|connection timeout|Query read timeout/;
+const CHECK_LOGIN = `check the user and password in ${URL_SETTING}`;
+const POOLER: Diagnosis = {
+  cause: 'a connection pooler does not support prepared statements',
+  fix: `use session pooling, set max_prepared_statements in PgBouncer 1.21 or newer, or point ${URL_SETTING} at PostgreSQL itself`,
+};
+
+/** Keyed by SQLSTATE. PostgreSQL's own messages are not included, because they can quote values and clients see these errors. */
+const SQL_STATES: Readonly<Partial<Record<string, Diagnosis>>> = {
+  '25006': { cause: 'the server is read-only', fix: `point ${URL_SETTING} at the primary` },
+  '26000': POOLER,
+  '28000': {
+    cause: 'the server does not allow this user from this host',
+    fix: `check pg_hba.conf, and the user and sslmode in ${URL_SETTING}`,
+  },
+  '28P01': { cause: 'password authentication failed', fix: CHECK_LOGIN },
+  '3D000': {
+    cause: 'the database does not exist',
+    fix: `create it, or correct its name in ${URL_SETTING}`,
+  },
+  '3F000': {
+    cause: 'a schema is missing or not accessible',
+    fix: `run GRANT USAGE, CREATE ON SCHEMA public for the user in ${URL_SETTING}, and check its search_path`,
+  },
+  '42501': {
+    cause: 'permission denied',
+    fix: `make the user in ${URL_SETTING} the owner of the database and its tables; since PostgreSQL 15, GRANT ALL ON DATABASE also needs GRANT CREATE ON SCHEMA public`,
+  },
+  '42P05': POOLER,
+  '53100': { cause: 'its disk is full', fix: 'free disk space on the database server' },
+  '53300': {
+    cause: 'it has too many connections',
+    fix: 'raise max_connections, or lower PARLEY_POSTGRES_POOL_MAX',
+  },
+  '57P03': { cause: 'it is starting or shutting down', fix: 'wait, or read its log' },
+};
+
+/** Clients see these errors, so the pooler's own message is shown only by `parley doctor`. */
+const POOLER_ERROR: Diagnosis = {
+  cause: 'the server or its pooler rejected the request (08P01)',
+  fix: 'run parley doctor for its message',
+};
+
+/** Returns the error for any failure except a unique violation. */
+export function toDatabaseError(cause: unknown): ParleyError {
+  const code = codeOf(cause);
+  const tls = tlsRefusal(cause, code);
+  if (tls !== undefined)
+    return new ParleyError('BACKEND_UNAVAILABLE', tls, {}, { cause, retryAfterMs: 1_000 });
+  const isTransient = isConnectionLoss(cause) || isPassing(code);
+  const known = code === '08P01' ? POOLER_ERROR : diagnoseServerError(cause);
+  if (known === undefined && !isTransient)
+    return new ParleyError(
+      'INVARIANT',
+      `the accounts' database refused a statement (${code})`,
+      {},
+      { cause },
+    );
+  const reason =
+    known === undefined ? diagnoseDatabaseError(cause).cause : `${known.cause}; ${known.fix}`;
+  return new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    `the accounts' database cannot be used: ${reason}`,
+    {},
+    { cause, ...(isTransient ? { retryAfterMs: 1_000 } : {}) },
+  );
+}
+
+/** Takes an error from the client library. */
+export function diagnoseDatabaseError(error: unknown): Diagnosis {
+  if (error instanceof Error && TIMED_OUT.test(error.message)) return diagnoseTimeout();
+  if (error instanceof Error && /does not support SSL/.test(error.message))
+    return { cause: 'it offers no TLS', fix: 'enable TLS on the server, or use sslmode=disable' };
+  return (
+    diagnoseServerError(error) ??
+    diagnoseNetworkError(error, `add sslrootcert=<CA file> to ${URL_SETTING}`) ?? {
+      cause: codeOf(error) === '' ? 'the connection was lost' : `error ${codeOf(error)}`,
+      fix: 'read the log of the database server',
+    }
+  );
+}
+
+function diagnoseServerError(error: unknown): Diagnosis | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const code = codeOf(error);
+  // PgBouncer reports all of its own errors under this code.
+  if (code === '08P01')
+    return {
+      cause: `the server or its pooler reported "${error.message.slice(0, 100)}" (${code})`,
+      fix: `check ${URL_SETTING} against the pooler's configuration`,
+    };
+  // The library does not have an error code for this.
+  if (/password must be a/.test(error.message))
+    return { cause: 'the server requires a password', fix: CHECK_LOGIN };
+  return diagnoseSqlState(code);
+}
+
+export function diagnoseSqlState(code: string): Diagnosis | undefined {
+  const known = SQL_STATES[code];
+  return known && { cause: `${known.cause} (${code})`, fix: known.fix };
+}
+
+/** Matches OpenSSL verification codes and Node's own codes. pg does not have an error code for a server without TLS. */
+function tlsRefusal(cause: unknown, code: string): string | undefined {
+  if (/CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_MISMATCH$/.test(code))
+    return `the certificate of the accounts' database is not accepted (${code}): name the authority that signed it by sslrootcert=<file> in PARLEY_POSTGRES_URL, and the host as the certificate does`;
+  if (/^ERR_SSL_|^EPROTO$/.test(code))
+    return `no TLS connection to the accounts' database comes about (${code})`;
+  return cause instanceof Error && /does not support SSL/.test(cause.message)
+    ? "the accounts' database offers no TLS, which PARLEY_POSTGRES_URL or PGSSLMODE asks for: sslmode=disable does without"
+    : undefined;
+}
+
+export function codeOf(cause: unknown): string {
+  return cause instanceof Error && 'code' in cause ? String(cause.code) : '';
+}
+
+/**
+ * Transient SQLSTATE classes: 08 connection, 25006 read-only (a standby), 28 and 3D while the database is being set up,
+ * 40 conflicts, 53 resources, 55 object in use, 57 operator, 58 system.
+ */
+function isPassing(code: string): boolean {
+  return /^(08|28|3D|40|53|55|57|58)...$|^25006$/.test(code);
+}
+
+export function isConnectionLoss(cause: unknown): boolean {
+  const code = codeOf(cause);
+  if (/^(ECONN|ENOENT$|EPIPE$|ETIMEDOUT$|EHOSTUNREACH$|ENETUNREACH$|ENOTFOUND$|EAI_)/.test(code))
+    return true;
+  if (/^57P0[123]$|^25P03$|^08/.test(code)) return true;
+  // pg does not have error codes for these.
+  return (
+    cause instanceof Error &&
+    /Connection terminated|timeout exceeded when trying to connect|Query read timeout|Client has encountered a connection error/.test(
+      cause.message,
+    )
+  );
+}

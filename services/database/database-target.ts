@@ -1,0 +1,136 @@
+/**
+ * The location of the accounts database and its TLS settings. `sslmode` values have the same meaning as in psql
+ * (libpq), although the client library interprets them differently: `prefer` and `require` encrypt without verifying
+ * the server's identity. LIMIT: `prefer` fails where psql would fall back to cleartext.
+ */
+import { readFileSync } from 'node:fs';
+import type { ConnectionOptions } from 'node:tls';
+import pg from 'pg';
+import { ParleyError } from '../../core/errors.ts';
+
+/** A URL, or separate connection parameters for the embedded server. The password is never exposed. */
+export type DatabaseTarget =
+  | { readonly url: string }
+  | {
+      readonly host: string;
+      readonly port: number;
+      readonly user: string;
+      readonly password: string;
+      readonly database: string;
+    };
+
+/**
+ * Placeholders that mean "no value" in the embedded server's target. If an option is empty, the library falls back to
+ * environment variables (PGSSLMODE, PGOPTIONS and so on), which may be meant for other databases. Using a space
+ * prevents that.
+ */
+const OWN = { ssl: false, sslnegotiation: 'postgres', options: ' ', replication: 'false' } as const;
+const TLS_PARAMETERS = [
+  ...['sslmode', 'ssl', 'sslnegotiation', 'uselibpqcompat'],
+  ...['sslrootcert', 'sslcert', 'sslkey'],
+] as const;
+const ACCOUNTS: { readonly setting: string; readonly traffic: string } = {
+  setting: 'PARLEY_POSTGRES_URL',
+  traffic: 'accounts and password hashes',
+};
+const HERE = /^$|^\/|^localhost$|^127\.|^::1$/;
+
+/** Builds the client library's connection config. `setting` appears in the error if a file in the URL cannot be read. */
+export function clientConfig(
+  target: DatabaseTarget,
+  setting = 'PARLEY_POSTGRES_URL',
+): pg.ClientConfig {
+  if (!('url' in target)) return { ...target, ...OWN };
+  const { address, parameters } = partsOf(target.url);
+  const ssl = tlsOf(parameters, setting);
+  if (ssl === undefined) return { connectionString: target.url };
+  const isDirect = parameters.get('sslnegotiation') === 'direct';
+  for (const name of TLS_PARAMETERS) parameters.delete(name);
+  const connectionString = `${address}?${parameters.toString()}`;
+  return { connectionString, ssl, ...(isDirect ? { sslnegotiation: 'direct' } : {}) };
+}
+
+/**
+ * Describes the risk if a man in the middle could read or modify the connection, unless the URL accepts that risk
+ * (`disable`, `no-verify`). Returns undefined if there is no risk.
+ */
+export function riskOf(
+  target: DatabaseTarget,
+  { setting, traffic }: typeof ACCOUNTS = ACCOUNTS,
+): string | undefined {
+  if (!('url' in target)) return undefined;
+  const config = clientConfig(target);
+  // Environment variables (PGSSLMODE, PGHOST) also apply, and only the library knows how to resolve them.
+  const { host, ssl } = new pg.Client(config);
+  const mode = partsOf(target.url).parameters.get('sslmode');
+  if (HERE.test(host) || mode === 'disable' || mode === 'no-verify') return undefined;
+  const advice = `add ?sslmode=verify-full to ${setting}, and &sslrootcert=<file> where an authority of your own signed its certificate`;
+  if (!ssl)
+    return `${traffic} travel in cleartext to the database at ${host}: ${advice}; ?sslmode=disable says that nobody is in between`;
+  return typeof config.ssl === 'object' && config.ssl.rejectUnauthorized === false
+    ? `the way to the database at ${host} is encrypted, but whoever answers there is taken for it: ${advice}`
+    : undefined;
+}
+
+function partsOf(url: string): { readonly address: string; readonly parameters: URLSearchParams } {
+  const [address = '', query = ''] = url.split(/\?(.*)/s);
+  return { address, parameters: new URLSearchParams(query) };
+}
+
+/** Returns undefined if the URL has no TLS parameters. */
+function tlsOf(
+  parameters: URLSearchParams,
+  setting: string,
+): boolean | ConnectionOptions | undefined {
+  const ssl = parameters.get('ssl');
+  const files = filesOf(parameters, setting);
+  switch (parameters.get('sslmode')) {
+    case 'disable':
+      return false;
+    case 'allow':
+    case 'prefer':
+    case 'no-verify':
+      return { ...files, rejectUnauthorized: false };
+    case 'require':
+      return files.ca === undefined ? { ...files, rejectUnauthorized: false } : anyHost(files);
+    case 'verify-ca':
+      // Public CAs issue certificates to anyone, so without a custom CA the host name is verified too.
+      return files.ca === undefined ? files : anyHost(files);
+    case null:
+      if (ssl === '0' || ssl === 'false') return false;
+      if (ssl === 'no-verify') return { ...files, rejectUnauthorized: false };
+      return ssl === null && Object.keys(files).length === 0 ? undefined : files;
+    default:
+      return files;
+  }
+}
+
+/** Accepts any host name in a certificate issued by the given CA. */
+function anyHost(files: ConnectionOptions): ConnectionOptions {
+  return { ...files, checkServerIdentity: () => undefined };
+}
+
+function filesOf(parameters: URLSearchParams, setting: string): ConnectionOptions {
+  const read = (name: string): string | undefined => {
+    const path = parameters.get(name) ?? '';
+    // In libpq, `system` selects the system's trusted CAs, which is also the default without a file.
+    if (path === '' || (name === 'sslrootcert' && path === 'system')) return undefined;
+    try {
+      return readFileSync(path, 'utf8');
+    } catch (cause) {
+      const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        `${path}, which ${name} in ${setting} names, cannot be read (${code})`,
+        {},
+        { cause },
+      );
+    }
+  };
+  const [ca, cert, key] = [read('sslrootcert'), read('sslcert'), read('sslkey')];
+  return {
+    ...(ca === undefined ? {} : { ca }),
+    ...(cert === undefined ? {} : { cert }),
+    ...(key === undefined ? {} : { key }),
+  };
+}

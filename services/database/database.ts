@@ -1,0 +1,163 @@
+/**
+ * A small PostgreSQL pool with named prepared statements. All database errors are converted here. The server may go
+ * down and come back: broken connections are replaced, reads are retried once, and writes fail with BACKEND_UNAVAILABLE
+ * (their outcome is then unknown).
+ */
+import pg from 'pg';
+import { ParleyError } from '../../core/errors.ts';
+import { codeOf, isConnectionLoss, toDatabaseError } from './database-errors.ts';
+import { clientConfig, type DatabaseTarget } from './database-target.ts';
+
+export interface DatabaseOptions {
+  readonly target: DatabaseTarget;
+  /** The maximum number of connections. Idle connections close automatically. */
+  readonly poolMax: number;
+  /** The deadline for a single query outside a session. The default is 10 s. */
+  readonly queryDeadlineMs?: number;
+  /** The default is 5 s. */
+  readonly connectDeadlineMs?: number;
+}
+
+/** Prepared once per connection under its name. `isRead` means that it is safe to run twice. */
+export interface Statement {
+  readonly name: string;
+  readonly text: string;
+  readonly isRead?: boolean;
+}
+
+export type Value = string | number | boolean | Date | Uint8Array | null | readonly Value[];
+export type Row = Readonly<Record<string, unknown>>;
+
+/** A connection reserved for the duration of a `session`, for locks and transactions. */
+export interface DatabaseSession {
+  run(text: string, values?: readonly Value[]): Promise<readonly Row[]>;
+}
+
+const CONNECT_DEADLINE_MS = 5_000;
+const QUERY_DEADLINE_MS = 10_000;
+/** The longest possible timer delay, 24 days. With 0, pg would use the pool's deadline. */
+const UNLIMITED_MS = 2 ** 31 - 1;
+/** A statement in a short session may also have to wait for a lock held by another node. */
+const SHORT_SESSION_FACTOR = 3;
+const IDLE_MS = 10_000;
+/** The maximum number of queries waiting for a connection. Further queries are rejected, because the database cannot keep up. */
+const WAITING_MAX = 1_000;
+
+export class Database {
+  readonly #pool: pg.Pool;
+  readonly #queryDeadlineMs: number;
+
+  constructor(options: DatabaseOptions) {
+    const { target, poolMax } = options;
+    this.#queryDeadlineMs = options.queryDeadlineMs ?? QUERY_DEADLINE_MS;
+    this.#pool = new pg.Pool({
+      ...clientConfig(target),
+      max: poolMax,
+      idleTimeoutMillis: IDLE_MS,
+      connectionTimeoutMillis: options.connectDeadlineMs ?? CONNECT_DEADLINE_MS,
+      query_timeout: this.#queryDeadlineMs,
+      // Ends a session that has no deadline if the database host disappears. The OS default is two hours.
+      keepAlive: true,
+      keepAliveInitialDelayMillis: IDLE_MS,
+      allowExitOnIdle: true,
+      application_name: 'parley',
+    });
+    // A broken idle connection is removed from the pool, and the next query opens a new one.
+    this.#pool.on('error', () => undefined);
+  }
+
+  /** Returns all rows. Throws a UniqueViolation for a duplicate key, and a ParleyError otherwise. */
+  async query(statement: Statement, values: readonly Value[]): Promise<readonly Row[]> {
+    // Late work such as last-seen times may arrive while the server stops.
+    if (this.#pool.ending) throw new ParleyError('DRAINING', 'the server is stopping');
+    if (this.#pool.waitingCount >= WAITING_MAX)
+      throw new ParleyError(
+        'OVERLOADED',
+        'the database has too many requests waiting',
+        {},
+        {
+          retryAfterMs: 1_000,
+        },
+      );
+    const { name, text } = statement;
+    const run = async (): Promise<readonly Row[]> => {
+      const result = await this.#pool.query<Row>({ name, text, values: [...values] });
+      return result.rows;
+    };
+    try {
+      return await run();
+    } catch (cause) {
+      if (statement.isRead !== true || !isConnectionLoss(cause)) throw converted(cause);
+    }
+    return run().catch((cause: unknown) => {
+      throw converted(cause);
+    });
+  }
+
+  /**
+   * Reserves a connection with no query deadline, because a migration or a lock can take a long time. `signal` aborts
+   * the session mid-query, and uncommitted work is rolled back.
+   */
+  session<T>(work: (session: DatabaseSession) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return this.#lend(work, UNLIMITED_MS, signal);
+  }
+
+  /** Reserves a connection with a deadline on each statement. Use this unless the work grows with the amount of data. */
+  shortSession<T>(work: (session: DatabaseSession) => Promise<T>): Promise<T> {
+    return this.#lend(work, SHORT_SESSION_FACTOR * this.#queryDeadlineMs);
+  }
+
+  async #lend<T>(
+    work: (session: DatabaseSession) => Promise<T>,
+    statementDeadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    const client = await this.#pool.connect().catch((cause: unknown) => {
+      throw converted(cause);
+    });
+    let failure: Error | undefined;
+    // A checked-out connection emits an error when it breaks, even if no query is running. Without a listener, that
+    // would crash the process.
+    const broke = (): void => undefined;
+    client.on('error', broke);
+    // If a query is in flight, pg closes the socket immediately, which fails the query.
+    const abort = (): void => void client.end().catch(broke);
+    signal?.addEventListener('abort', abort);
+    if (signal?.aborted === true) abort();
+    try {
+      return await work({
+        run: async (text, values = []) => {
+          const config = { text, values: [...values], query_timeout: statementDeadlineMs };
+          const result = await client.query<Row>(config);
+          return result.rows;
+        },
+      });
+    } catch (cause) {
+      failure = converted(cause);
+      throw failure;
+    } finally {
+      signal?.removeEventListener('abort', abort);
+      // After a failure the connection may still hold a lock or an open transaction, so it is closed.
+      client.release(failure);
+      if (failure === undefined) client.off('error', broke);
+    }
+  }
+
+  /** Closes all connections once running queries have finished. Idempotent. */
+  async stop(): Promise<void> {
+    if (!this.#pool.ending) await this.#pool.end();
+  }
+}
+
+/** A duplicate key error. The calling store converts it to its own result. */
+export class UniqueViolation extends Error {
+  constructor(cause: unknown) {
+    super('a unique key was taken', { cause });
+    this.name = 'UniqueViolation';
+  }
+}
+
+function converted(cause: unknown): Error {
+  if (cause instanceof ParleyError || cause instanceof UniqueViolation) return cause;
+  return codeOf(cause) === '23505' ? new UniqueViolation(cause) : toDatabaseError(cause);
+}

@@ -1,0 +1,142 @@
+/**
+ * Applies each numbered SQL migration once, in order. A database lock allows nodes to start concurrently. An applied
+ * migration must never change, and a checksum enforces this.
+ */
+import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError } from '../../core/errors.ts';
+import { invariant } from '../../core/invariant.ts';
+import type { Database, DatabaseSession } from './database.ts';
+
+export interface Migration {
+  readonly number: number;
+  readonly name: string;
+  readonly sql: string;
+}
+
+/** An arbitrary number that must be the same on all nodes and in all versions. */
+export const MIGRATION_LOCK = 7_237_041_502;
+/** Another node may be running a long migration, but startup must not wait forever for a lock that is never released. */
+const LOCK_DEADLINE_MS = 120_000;
+const TABLE_LOCK_MS = 2_000;
+const TABLE_AGAIN_MS = 1_000;
+
+/**
+ * Returns the numbers of the migrations that this call applied. A database with a newer schema is left unchanged. A
+ * component with its own schema records its migrations in that schema.
+ */
+export async function migrate(
+  database: Database,
+  migrations: readonly Migration[],
+  lockDeadlineMs: number = LOCK_DEADLINE_MS,
+  schema = '',
+): Promise<readonly number[]> {
+  migrations.forEach(({ number }, i) =>
+    invariant(number > (migrations[i - 1]?.number ?? 0), 'migrate.numbers-rise', { number }),
+  );
+  const done: number[] = [];
+  const until = performance.now() + lockDeadlineMs;
+  for (;;)
+    try {
+      const applied = await database.session((session) =>
+        inTransaction(session, async () => {
+          await lock(session, lockDeadlineMs);
+          return applyNext(session, migrations, schema);
+        }),
+      );
+      if (applied === undefined) return done;
+      done.push(applied);
+    } catch (thrown) {
+      // A long-running query is using the table. Let the queries queued behind this migration run first.
+      if (!isLocked(thrown) || performance.now() > until) throw thrown;
+      await sleep(TABLE_AGAIN_MS);
+    }
+}
+
+/** PostgreSQL's lock_not_available. */
+function isLocked(thrown: unknown): boolean {
+  if (!(thrown instanceof Error)) return false;
+  return ('code' in thrown && thrown.code === '55P03') || isLocked(thrown.cause);
+}
+
+/** PostgreSQL's value for no timeout. Used for transactions in a database that is not yet in use by a server. */
+export const ANY_SILENCE = 0;
+const SILENCE_MS_MAX = 30_000;
+
+/**
+ * Runs `work` in a transaction. On failure nothing is committed, because a failed session closes its connection. The
+ * database aborts a transaction that is idle for `silenceMsMax`. Otherwise a stalled node, or one whose machine is
+ * gone, would hold its locks for hours.
+ */
+export async function inTransaction<T>(
+  session: DatabaseSession,
+  work: () => Promise<T>,
+  silenceMsMax: number = SILENCE_MS_MAX,
+): Promise<T> {
+  await session.run(`begin; set local idle_in_transaction_session_timeout = ${silenceMsMax}`);
+  const result = await work();
+  await session.run('commit');
+  return result;
+}
+
+/**
+ * The lock is released when the transaction ends, whatever the outcome. A session-level lock could outlive the
+ * transaction behind a pooler in transaction mode.
+ */
+async function lock(session: DatabaseSession, deadlineMs: number): Promise<void> {
+  await session.run(`set local lock_timeout = ${deadlineMs}`);
+  try {
+    await session.run('select pg_advisory_xact_lock($1)', [MIGRATION_LOCK]);
+  } catch (cause) {
+    // lock_not_available
+    if (!(cause instanceof Error && 'code' in cause && cause.code === '55P03')) throw cause;
+    throw new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      `for ${deadlineMs / 1000} s somebody else has been changing the schema of the accounts' database: if another server is starting, wait for it and start again; if none is, end the connection that holds the lock (select pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and granted)`,
+      {},
+      { cause },
+    );
+  }
+  // Waiting for a table lock blocks all other queries on that table.
+  await session.run(`set local lock_timeout = ${TABLE_LOCK_MS}`);
+}
+
+/** Applies the first missing migration and returns its number, or undefined if none was missing. */
+async function applyNext(
+  session: DatabaseSession,
+  migrations: readonly Migration[],
+  schema: string,
+): Promise<number | undefined> {
+  if (schema !== '') await session.run(`create schema if not exists ${schema}`);
+  const table = schema === '' ? 'parley_migrations' : `${schema}.migrations`;
+  await session.run(`create table if not exists ${table} (
+    number integer primary key, name varchar(100) not null, checksum varchar(64) not null,
+    applied_at timestamptz not null default now())`);
+  const rows = await session.run(`select number, checksum from ${table}`);
+  const applied = new Map(rows.map((row) => [Number(row['number']), String(row['checksum'])]));
+  for (const migration of migrations) {
+    const known = applied.get(migration.number);
+    if (known === undefined) {
+      await session.run(migration.sql);
+      await session.run(`insert into ${table} (number, name, checksum) values ($1, $2, $3)`, [
+        migration.number,
+        migration.name,
+        checksumOf(migration),
+      ]);
+      return migration.number;
+    }
+    if (known !== checksumOf(migration)) throw changed(migration);
+  }
+  return undefined;
+}
+
+function checksumOf(migration: Migration): string {
+  return createHash('sha256').update(migration.sql.replaceAll(/\s+/g, ' ').trim()).digest('hex');
+}
+
+function changed(migration: Migration): ParleyError {
+  return new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    `the database was migrated by another version of migration ${migration.number} (${migration.name}): use the version of Parley that made it, or another database`,
+  );
+}
