@@ -13,7 +13,7 @@ import type { DatabaseTarget } from '../services/database/database-target.ts';
 import type { IdentityService } from '../services/identity/contract.ts';
 import { REAL_NETWORK } from '../services/outside/public-address.ts';
 import { PublicFetch } from '../services/outside/public-fetch.ts';
-import { secretIn, signedHeaders } from '../services/webhooks/signature.ts';
+import { secretIn, signedHeaders } from '../services/outside/signature.ts';
 import type { BrokerReader } from './broker-reader.ts';
 import { REAL_CLOCK, REAL_TIMERS } from './real-time.ts';
 

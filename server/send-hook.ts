@@ -12,7 +12,7 @@ import {
   type PublicAnswer,
   type PublicRequest,
 } from '../services/outside/public-fetch.ts';
-import { secretIn, signedHeaders } from '../services/webhooks/signature.ts';
+import { secretIn, signedHeaders } from '../services/outside/signature.ts';
 import type { Config } from './config-table.ts';
 import { REAL_CLOCK } from './real-time.ts';
 import type { Secret } from './secret.ts';

@@ -11,7 +11,7 @@ import { ConversationImport, type JoiningMember } from './conversation-import.ts
 import { isTemporary, withRetries, type ImportPort } from './import-port.ts';
 import type { ReadHistory } from './read-history.ts';
 import { TIME_US_MAX } from './row-names.ts';
-import { shortened } from './shortened.ts';
+import { shortened } from '../../core/shortened.ts';
 
 export interface ImporterParts {
   readonly port: ImportPort;

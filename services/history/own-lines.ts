@@ -23,7 +23,7 @@ import {
   stringOf,
   timeIn,
 } from './own-fields.ts';
-import { shortened } from './shortened.ts';
+import { shortened } from '../../core/shortened.ts';
 import { unknownFields } from './unknown-fields.ts';
 
 export const OWN_VERSION = 1;

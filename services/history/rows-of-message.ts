@@ -10,7 +10,7 @@ import type {
 import type { Loss, PastEntity, PastFile, PastText } from './contract.ts';
 import type { Upload } from './file-upload.ts';
 import { rowName } from './row-names.ts';
-import { shortened } from './shortened.ts';
+import { shortened } from '../../core/shortened.ts';
 import type { PlacedMessage } from './spool.ts';
 
 interface Attachment {

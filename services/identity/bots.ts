@@ -8,7 +8,7 @@ import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { SessionId, UserId } from '../../core/ids.ts';
 import { newAccount } from './accounts.ts';
-import { newSecret, secretText } from '../webhooks/signature.ts';
+import { newSecret, secretText } from '../outside/signature.ts';
 import { commandsText } from './bot-commands.ts';
 import type { BotScope, BotTokenRow } from './bot-store.ts';
 import type { BotCommand, BotUrl, BotSession, Caller, Hook, HookPlace, User } from './contract.ts';

@@ -7,7 +7,7 @@ import { text, utf8 } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { encodeId, type UserId } from '../../core/ids.ts';
-import { shortened } from '../history/shortened.ts';
+import { shortened } from '../../core/shortened.ts';
 import { newAccount } from './accounts.ts';
 import type { AdministrationStore } from './administration-store.ts';
 import { userIdOf } from './new-ids.ts';

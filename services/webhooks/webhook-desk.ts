@@ -5,7 +5,7 @@ import { newId, parseId } from '../../core/ids.ts';
 import type { Topics } from '../events/topics.ts';
 import { urlFault, type AddressRules } from '../outside/public-address.ts';
 import type { Answer, KeyedWebhook, Webhook } from './contract.ts';
-import { newSecret, secretText } from './signature.ts';
+import { newSecret, secretText } from '../outside/signature.ts';
 import { bodyOf, type WebhookPost } from './webhook-post.ts';
 import { groupOf } from './webhook-run.ts';
 import type { DeliveriesWanted, ListedDelivery, WebhookTables } from './webhook-tables.ts';

@@ -4,7 +4,7 @@ import { toParleyError } from '../../core/errors.ts';
 import type { TopicEvent } from '../events/contract.ts';
 import { retryAfterOf, type PublicFetch } from '../outside/public-fetch.ts';
 import type { Answer, KeyedWebhook } from './contract.ts';
-import { signedHeaders } from './signature.ts';
+import { signedHeaders } from '../outside/signature.ts';
 
 interface PostParts {
   readonly outside: Pick<PublicFetch, 'fetch'>;

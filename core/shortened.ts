@@ -1,4 +1,4 @@
-import { truncate } from '../../core/texts.ts';
+import { truncate } from './texts.ts';
 
 /** Collapses text to a single line and truncates it. */
 export function shortened(text: string, max: number): string {
