@@ -1,5 +1,5 @@
 /** Measures thread utilization. A node has one thread of each kind, so any of them can be saturated while the machine is not. */
-import type { MetricSample } from '../core/observe.ts';
+import { counter, type MetricSample } from '../core/observe.ts';
 
 export const THREAD_TIME = 'parley_thread_cpu_seconds_total';
 
@@ -9,5 +9,5 @@ export function threadTime(thread: 'main' | 'gateway' | 'store' | 'nodes'): Metr
   const { user, system } = process.threadCpuUsage();
   const help = 'CPU time per thread; a thread can use at most one core';
   const value = (user + system) / 1e6;
-  return [{ name: THREAD_TIME, kind: 'counter', help, value, labels: { thread } }];
+  return [{ ...counter(THREAD_TIME, help, value), labels: { thread } }];
 }

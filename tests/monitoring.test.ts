@@ -6,29 +6,22 @@ import { describe, it } from 'mocha';
 import { collectDefaultMetrics, Registry } from 'prom-client';
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url));
-const METRIC = /\bparley_[a-z_]+/g;
+/** A metric name has at least three parts, unlike a schema name such as `parley_log`. */
+const METRIC = /\bparley_[a-z]+_[a-z_]*/g;
 /** The suffixes that Prometheus adds to a histogram's name. */
 const PART = /_(?:bucket|count|sum)$/;
 
 const read = (path: string): string => readFileSync(`${ROOT}${path}`, 'utf8');
 
-/** Metric names appear literally in the source, except for store metrics, which share a prefix. */
+/** The reference is generated from the metric definitions, and `npm run check` verifies that it is current. */
 function told(): ReadonlySet<string> {
   const process = new Registry();
   collectDefaultMetrics({ register: process, prefix: 'parley_process_' });
-  const names = new Set(process.getMetricsAsArray().map(({ name }) => name));
-  const sources = globSync('{server,gateways,services}/**/*.ts', {
-    cwd: ROOT,
-    // The metrics that a node uses for self-diagnosis are checked below.
-    exclude: (path) => path.endsWith('.test.ts') || path.endsWith('/troubles.ts'),
-  });
-  for (const path of sources)
-    for (const [, name = ''] of read(path).matchAll(/'(parley_[a-z_]+)'/g)) names.add(name);
-  const store = read('broker/runtime/store-metrics.ts');
-  for (const [, name = ''] of store.matchAll(/(?:counter|gauge)\(\s*'([a-z_]+)'/g))
-    names.add(`parley_store_${name}`);
-  for (const [, name = ''] of store.matchAll(/'(parley_store_[a-z_]+)'/g)) names.add(name);
-  return names;
+  const rows = read('docs/reference/metrics.md').matchAll(/^\| `(parley_\w+)`/gm);
+  return new Set([
+    ...process.getMetricsAsArray().map(({ name }) => name),
+    ...[...rows].map(([, name = '']) => name),
+  ]);
 }
 
 describe('monitoring', () => {

@@ -50,15 +50,7 @@ describe('the operations guides', () => {
           if (piece.length >= PIECE_CHARACTERS_MIN) assert.ok(sources.includes(piece), piece);
   });
 
-  it('name only metrics and settings that exist', () => {
-    const names = tableRows('docs/operate/monitoring.md')
-      .flatMap((row) => quoted(row[0]))
-      .filter((name) => name.startsWith('parley_'));
-    assert.ok(names.length > 10);
-    for (const name of names.filter((one) => !one.includes('*'))) {
-      const short = name.replace(/^parley_(store|gateway)_/, '').replace(/(_total)?(\{.*\})?$/, '');
-      assert.ok(sources.includes(short), name);
-    }
+  it('name only settings that exist', () => {
     const table = readFileSync(join(ROOT, 'docs/reference/configuration.md'), 'utf8');
     for (const [setting] of document.matchAll(/PARLEY_[A-Z0-9_]+[A-Z]/g))
       assert.ok(

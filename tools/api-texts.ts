@@ -1,24 +1,12 @@
 /**
- * Collects the descriptions for the API spec (`/v1/openapi.json`). Method descriptions come from the first paragraphs
- * in docs/reference/api.md, plain call responses from docs/build/rest-api.md, and messages and fields from the comments
- * in proto/.
+ * Collects the descriptions for the API spec (`/v1/openapi.json`). Methods, messages and fields are described by their
+ * comments in proto/, and the responses of the plain API by the table in docs/build/rest-api.md.
  */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { fromBinary } from '@bufbuild/protobuf';
-import { FileDescriptorSetSchema, type FileDescriptorProto } from '@bufbuild/protobuf/wkt';
+import type { ProtoComments } from './references/proto-comments.ts';
 
-const PACKAGES: ReadonlySet<string> = new Set([
-  'parley.v1',
-  'parley.client.v1',
-  'parley.events.v1',
-]);
-/** Field numbers in FileDescriptorProto and DescriptorProto (descriptor.proto), used in the paths that locate comments. */
-const MESSAGES = 4;
-const FIELDS = 2;
-
-export function apiTextsModule(header: string): string {
-  const texts = [...textsOfMethods(), ...textsOfPlainCalls(), ...textsOfFields()];
+export function apiTextsModule(header: string, { methods, types }: ProtoComments): string {
+  const texts = [...[...methods].map(summarize), ...textsOfPlainCalls(), ...types];
   const lines = texts.map(([name, text]) => `${name}: ${text}`);
   return `/** ${header} */
 
@@ -38,14 +26,10 @@ export const API_TEXTS: ReadonlyMap<string, string> = new Map(
 
 type Text = readonly [name: string, text: string];
 
-function textsOfMethods(): Text[] {
-  const page = readFileSync('docs/reference/api.md', 'utf8');
-  const found = page.matchAll(/^### (\w+\.\w+)\n\n(?!```)([^]*?)\n\n/gm);
-  // Drop a final sentence that introduces a table.
-  return [...found].map(([, name = '', text = '']) => [
-    name,
-    inOneLine(text).replace(/ ?[^.]*:$/, ''),
-  ]);
+/** Returns the first paragraph, without a final sentence that introduces a table. */
+function summarize([name, comment]: Text): Text {
+  const [paragraph = ''] = comment.split('\n\n');
+  return [name, inOneLine(paragraph).replace(/ ?[^.]*:$/, '')];
 }
 
 function textsOfPlainCalls(): Text[] {
@@ -56,35 +40,11 @@ function textsOfPlainCalls(): Text[] {
   );
 }
 
-function textsOfFields(): Text[] {
-  const image = execFileSync('node_modules/.bin/buf', ['build', 'proto', '--output', '-']);
-  const { file } = fromBinary(FileDescriptorSetSchema, image);
-  const shown = file.filter((one) => PACKAGES.has(one.package));
-  const fields = shown.flatMap(({ messageType }) => messageType.flatMap(({ field }) => field));
-  const jsonNames = new Map(fields.map(({ name, jsonName }) => [name, jsonName]));
-  return shown
-    .flatMap(textsOfFile)
-    .map(([name, text]) => [name, text.replaceAll(/\w+/g, (word) => jsonNames.get(word) ?? word)]);
-}
-
-function textsOfFile({ messageType, sourceCodeInfo }: FileDescriptorProto): Text[] {
-  return (sourceCodeInfo?.location ?? []).flatMap(({ path, leadingComments }): Text[] => {
-    const [kind, at = 0, part, fieldAt = 0] = path;
-    const message = messageType[at];
-    const text = inOneLine(leadingComments);
-    if (kind !== MESSAGES || message === undefined || text === '') return [];
-    if (path.length === 2) return [[message.name, text]];
-    const field = message.field[fieldAt];
-    const isOfField = path.length === 4 && part === FIELDS && field !== undefined;
-    return isOfField ? [[`${message.name}.${field.jsonName}`, text]] : [];
-  });
-}
-
 /** Links point to other pages, so text that consists only of a link is dropped. */
 function inOneLine(markdown: string): string {
   return markdown
+    .replaceAll(/\s+/g, ' ')
     .replaceAll(/ \(\[[^\]]*\]\([^)]*\)\)| ?(?<![^.] )\[[^\]]*\]\([^)]*\)\./g, '')
     .replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')
-    .replaceAll(/\s+/g, ' ')
     .trim();
 }

@@ -1,8 +1,7 @@
 /**
- * Runs all code generation. From proto/, it generates the TypeScript descriptors (buf), the table of reasons and
- * docs/reference/errors.md. From the settings table, it generates docs/reference/configuration.md. From core/, it
- * copies the name search and text normalization code to the clients. From documents and comments, it generates the API
- * descriptions. With `--check`, it does not write anything, and fails if the committed output is out of date.
+ * Runs all code generation: the TypeScript descriptors (buf), the table of reasons, the OpenAPI descriptions, the
+ * clients' copies of shared code, and the references for the API, errors, configuration, CLI and metrics. With
+ * `--check`, it does not write anything, and fails if the committed output is out of date.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -10,9 +9,11 @@ import { getOption } from '@bufbuild/protobuf';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
 import { configDocument } from '../server/config-document.ts';
 import { apiTextsModule } from './api-texts.ts';
+import { metricsDocument } from './references/metrics.ts';
+import { readProtoComments } from './references/proto-comments.ts';
 
 const API_TEXTS_HEADER =
-  'Generated from docs/reference/api.md, docs/build/rest-api.md and proto/ by `npm run generate`; do not edit.';
+  'Generated from proto/ and docs/build/rest-api.md by `npm run generate`; do not edit.';
 const HEADER = 'Generated from proto/parley/v1/errors.proto by `npm run generate`; do not edit.';
 
 function reasonsModule(rules: readonly ReasonRule[]): string {
@@ -86,8 +87,10 @@ ${rows.join('\n')}
 async function main(): Promise<void> {
   const check = process.argv.includes('--check');
   if (!check) execFileSync('node_modules/.bin/buf', ['generate'], { stdio: 'inherit' });
-  // Imported here because buf has only just generated it.
+  // Imported here because buf has only just generated the descriptors.
   const { file_parley_v1_errors } = await import('../proto/gen/parley/v1/errors_pb.ts');
+  const { apiDocument } = await import('./references/api.ts');
+  const comments = readProtoComments();
   const rules = getOption(file_parley_v1_errors, reasons);
   const outputs = new Map([
     ['core/reasons.ts', reasonsModule(rules)],
@@ -104,7 +107,9 @@ async function main(): Promise<void> {
     ['clients/web/src/markup/parser.ts', copyOf('core/markup/parser.ts')],
     ['docs/reference/errors.md', errorsDocument(rules)],
     ['docs/reference/configuration.md', configDocument()],
-    ['gateways/rest/api-texts.ts', apiTextsModule(API_TEXTS_HEADER)],
+    ['docs/reference/api.md', apiDocument(comments)],
+    ['docs/reference/metrics.md', metricsDocument()],
+    ['gateways/rest/api-texts.ts', apiTextsModule(API_TEXTS_HEADER, comments)],
   ]);
   for (const [path, text] of outputs) {
     if (!check) writeFileSync(path, text);

@@ -1,61 +1,6 @@
-/** Generated from docs/reference/api.md, docs/build/rest-api.md and proto/ by `npm run generate`; do not edit. */
+/** Generated from proto/ and docs/build/rest-api.md by `npm run generate`; do not edit. */
 
 const LINES = `
-Auth.SignUp: Creates an account and signs in. \`displayName\`, \`device\` and \`inviteCode\` are optional. Repeating the call with the same password signs in to the existing account.
-Auth.LogIn: Signs in. If you omit \`device.deviceId\`, the server creates a new device.
-Auth.CreateGuest: Joins a group as a guest, using the code of an invitation. A guest can read and write only in that group; other calls fail with \`SCOPE_REQUIRED\`. \`requestId\` must be a secret UUID, because repeating the call returns the same guest until that guest is signed out (\`SESSION_REVOKED\`). A guest's access ends when the guest is removed or the invitation is revoked.
-Auth.Refresh: Exchanges a refresh token for new tokens.
-Auth.ChangePassword: Changes your password, revokes all your other sessions and returns new tokens. The call is safe to retry.
-Auth.ListSessions: Lists your active sessions.
-Auth.RevokeSession: Revokes one of your sessions. Pass a session ID or \`current\`.
-SignIn.BeginProvider: Starts single sign-on (SSO). Save \`ticket\` and open \`url\` in a browser. The identity provider redirects the user to \`returnUrl\`, which must be registered with the provider. Then call SignIn.Continue.
-SignIn.BeginPasskey: Starts a passkey sign-in, which needs no username or password. Pass \`options\` (WebAuthn JSON) to the browser, and send the browser's response to SignIn.Continue as \`passkey\`.
-SignIn.Continue: Completes the next step of a sign-in. A \`ticket\` is single-use, expires after 15 minutes and allows five attempts.
-SignIn.ForgotPassword: Emails a password reset link. \`account\` is a username or an email address. The response is immediate and does not reveal whether the account exists.
-SignIn.ResetPassword: Sets a new password, revokes all of the account's sessions and signs in. \`ticket\` is the part of the reset link after the \`#\`.
-SignIn.GetOwn: Returns your account's sign-in methods.
-SignIn.SetEmail: Sends a verification code to an email address. Call \`SignIn.ConfirmEmail\` to add the address to your account. An empty \`email\` removes the current address. Pass your current \`password\`; if the account has none, you must have signed in within the last 15 minutes.
-SignIn.ConfirmEmail: Confirms an email address with the verification code.
-SignIn.BeginFactor: Starts setting up a two-factor authentication (2FA) method. For \`totp\`, enter \`secret\` in an authenticator app or scan \`uri\` as a QR code. For \`passkey\`, pass \`options\` to the browser.
-SignIn.AddFactor: Finishes setting up a 2FA method. Send the authenticator app's first \`code\`, or the browser's response as \`passkey\`. Adding the first method returns ten single-use recovery codes.
-SignIn.RemoveFactor: Removes a 2FA method. Removing the last method also deletes the recovery codes.
-SignIn.RenewRecoveryCodes: Replaces all your recovery codes with new ones.
-Users.Get: Returns a user by ID, or your own account for \`me\`. \`privacy\` is returned only for your own account, and \`lastSeenTimeMs\` only if the user allows it.
-Users.Search: Returns up to 50 matching users. A user matches if each word of \`query\` is a prefix of a word in their name, ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if the server has at most 50. To fetch up to 200 users by ID, pass \`ids\` instead: \`GET /v1/users?ids=usr_ana&ids=usr_bob\`.
-Users.UpdateMe: Updates your \`username\`, \`displayName\`, \`statusText\`, \`pictureUrl\` or \`privacy\`. In \`privacy\`, \`reads\` is \`all\` or \`none\`, and \`lastSeen\` is \`all\`, \`contacts\` or \`none\`.
-Users.DeleteMe: Permanently erases your account. Other users then see \`Deleted user\`, with \`kind\` set to \`deleted\`. Set \`messages\` to \`keep\` to keep your messages, or to \`delete\` to delete them for everyone. If the account has no password, you must have signed in within the last 15 minutes.
-Users.SetContact: Sets a user's contact state to \`friend\`, \`blocked\` or \`none\`. No other user is notified. Friends can see your last-seen time if \`privacy.lastSeen\` is \`contacts\`. While either of two users blocks the other, they cannot message each other.
-Users.ListContacts: Lists your friends and blocked users, in pages. The last page has a \`syncToken\`. Pass it as \`since\` to get only later changes, in which removed contacts have the state \`none\`. If \`whole\` is true, the result is the full list and replaces your local copy.
-Reports.Create: Reports a user (\`userId\`), or up to 10 messages from one user (\`conversationId\`, \`sequences\`), to the server's admins. The report contains the current version of each message. No one else is notified. Repeating a \`requestId\` returns the same report.
-Bots.SetCommands: Replaces the calling bot's slash commands. A bot can have up to 50 commands.
-Bots.Press: Presses a button in a message. The bot receives an event immediately, or when it reconnects. Repeating a \`requestId\` does not create a second event.
-Bots.Run: Sends a hidden command to a bot, without showing it to other members. Send other commands as ordinary messages. In an encrypted group, the call fails with \`ENCRYPTION_MISMATCH\`.
-Bots.CreateHook: Creates an incoming webhook. You must be an owner or admin of the group. \`path\` is relative to the server's URL and is returned only once. A group can have up to 50 webhooks.
-Bots.ListHooks: Lists a group's incoming webhooks, newest first, without their paths. A webhook that rejects posts has a \`stopReason\`: \`creator_not_admin\` if its creator is no longer an active owner or admin of the group, or \`removed_from_group\` if the webhook's user was removed.
-Bots.RevokeHook: Revokes an incoming webhook within two seconds and removes it from the group.
-Presence.Get: Returns the presence of up to 200 users. To include members of a group, list the group in \`conversations\`. Users whose presence you cannot see are omitted. Your own status is returned as you set it.
-Presence.Set: Sets the status that others see while you are connected: \`online\`, \`away\`, \`busy\` or \`invisible\`.
-Media.Create: Starts a file upload. The response has an upload URL for each part whose hash you provide, up to 100. Repeating a \`requestId\` (a UUID) returns the same file.
-Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that are already uploaded are listed in \`receivedParts\` and get no URL.
-Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
-Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
-Media.Delete: Deletes a file that you uploaded, even if messages refer to it.
-Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses, times out after 3 seconds, and caches the result for all users for a day. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it.
-Devices.List: Lists your devices.
-Devices.Update: Updates a device's \`name\`, \`platform\` or push registration (\`push\`). The push \`token\` is never returned.
-Devices.Remove: Signs a device out and removes it.
-Devices.TestPush: Sends a test notification to one of your devices and returns the push service's response within 15 seconds.
-Keys.Put: Publishes the keys that other users need to encrypt messages for you, and marks this device as able to read encrypted messages. In the response, \`packages\` is the number of remaining key packages.
-Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if the user is not a bot and all of their devices that were active in the last 30 days can read encrypted messages.
-Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
-Keys.PutVault: Writes an entry to your vault, which your devices share and encrypt themselves. Set \`version\` to the version that you are replacing, or omit it for a new entry. An empty \`sealed\` deletes the entry.
-Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
-Notify.Send: Sends a push notification from a service. The call requires a token with the \`notify\` scope. \`data\` is passed to the app.
-Topics.List: Lists the event topics. The call requires a token with the \`events:read\` scope.
-Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
-Topics.Commit: Marks all events up to \`position\` as processed, so that they are not delivered again.
-Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
-Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` is the number of newest messages to return (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` of your own messages.
 Messages.Send: Sends a message. Over HTTP, set an \`Idempotency-Key\` header and reuse it when you retry. Clients with an outbox send over the live connection instead.
 Messages.List: Lists messages in their current state, oldest first. Edits and deletions are not listed separately, but a group's system messages are.
 Messages.ListRows: Returns the conversation's raw log, in which edits and deletions are separate rows. It starts after the cursor or, without a cursor, at the first row that you can read. Use it for exports and for bots that need every change in order.
@@ -63,6 +8,12 @@ Messages.Report: Reports this device's delivery markers (\`delivered\`) and read
 Messages.ListReceipts: Lists the delivery and read receipts of a message. \`of\` is the number of recipients, and \`queued\` is the number of offline recipients who have not received the message.
 Messages.ListReactions: Lists the users who reacted to a message, in the order in which they joined the conversation. Pass \`emoji\` to filter by reaction.
 Messages.Search: Searches the messages that you can read. Every word of \`query\` must match a word or word prefix, ignoring case and accents. Filter with \`conversationId\`, \`senderUserId\`, \`kind\` (\`file\` or \`link\`), \`fromTimeMs\` and \`untilTimeMs\`, and set \`order\` to \`newest\` or \`best\`. Messages become searchable about a second after they are sent. \`highlights\` are ranges in \`snippet\`, in UTF-16 code units. A page may be short or empty, so continue until \`nextPageToken\` is absent.
+Bots.SetCommands: Replaces the calling bot's slash commands. A bot can have up to 50 commands.
+Bots.Press: Presses a button in a message. The bot receives an event immediately, or when it reconnects. Repeating a \`requestId\` does not create a second event.
+Bots.Run: Sends a hidden command to a bot, without showing it to other members. Send other commands as ordinary messages. In an encrypted group, the call fails with \`ENCRYPTION_MISMATCH\`.
+Bots.CreateHook: Creates an incoming webhook that posts to a group under its own name. You must be an owner or admin of the group. \`path\` is relative to the server's URL and is returned only once. A group can have up to 50 webhooks.
+Bots.ListHooks: Lists a group's incoming webhooks, newest first, without their paths. A webhook that rejects posts has a \`stopReason\`: \`creator_not_admin\` if its creator is no longer an active owner or admin of the group, or \`removed_from_group\` if the webhook's user was removed.
+Bots.RevokeHook: Revokes an incoming webhook within two seconds and removes it from the group.
 Conversations.Create: Creates a group. \`requestId\` is a UUID that you generate; repeating it returns the same group. \`settings\` is optional.
 Conversations.Get: Returns a conversation and your own state in it.
 Conversations.Update: Updates a group's \`name\`, \`description\` or \`settings\`. You must be an owner or admin. The settings are replaced together: \`history\` (\`from_join\` or \`all\`), \`send\` (\`all\` or \`admins\`), \`add\` (\`admins\` or \`all\`) and \`slowModeMs\`, the minimum interval between a member's messages. Owners can also set \`keepMs\`, the retention period after which messages are deleted for everyone; 0 uses the server's retention period. If \`keptByOperator\` is true, only the operator can change the retention period.
@@ -77,6 +28,61 @@ Conversations.ListInvites: Lists a group's invitations, newest first. Owners and
 Conversations.RevokeInvite: Revokes an invitation and removes the guests who joined with it.
 Conversations.GetInvite: Returns a preview of the group for an invitation code. The call requires no token and is limited to 20 requests per minute per IP address.
 Conversations.AcceptInvite: Joins the group with an invitation code. The call also succeeds if you are already a member.
+Keys.Put: Publishes the keys that other users need to encrypt messages for you, and marks this device as able to read encrypted messages. In the response, \`packages\` is the number of remaining key packages.
+Keys.Get: Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. \`ready\` is true if a new conversation can be encrypted: the user is not a bot and all of their devices that were active in the last 30 days can read encrypted messages.
+Keys.Claim: Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's last-resort package, which is reused when no others remain.
+Keys.PutVault: Writes an entry to your vault, which your devices share and encrypt themselves. Set \`version\` to the version that you are replacing, or omit it for a new entry. An empty \`sealed\` deletes the entry.
+Keys.GetVault: Returns entries from your vault, sorted by name. Pass up to 50 \`names\`, or a \`prefix\` to get all entries whose names start with it.
+Media.Create: Starts a file upload. The response has an upload URL for each part whose hash you provide, up to 100. Repeating a \`requestId\` (a UUID) returns the same file.
+Media.OpenParts: Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that are already uploaded are listed in \`receivedParts\` and get no URL.
+Media.Complete: Completes an upload. If you provide \`sha256\`, the server checks it against the uploaded parts.
+Media.Get: Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds up the lookup.
+Media.Delete: Deletes a file that you uploaded. Messages that refer to it remain, without the file.
+Media.MakeLinkCard: Creates a link preview to send as a message's \`card\`. The server fetches only public addresses, times out after 3 seconds, and caches the result for all users for a day. The response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
+Notify.Send: Sends a push notification from a service. The call requires a service token with the \`notify\` scope. \`data\` is passed to the app.
+Session.Open: Starts a session whose frames are fetched with Poll.
+Session.Poll: Waits for frames. A new Poll ends any earlier one.
+Session.Submit: Submits frames, and returns once every frame that has an ID has received its reply.
+Session.Stream: Starts a session whose frames are delivered in this stream. The first frame is \`ready\`, which contains the connectionId that Submit requires.
+Session.Connect: Streams the same frames as a WebSocket, in both directions. The first frame is \`hello\`, and replies are sent in the stream.
+Presence.Get: Returns the presence of up to 200 users. To include members of a group, list the group in \`conversations\`. Users whose presence you cannot see are omitted. Your own status is returned as you set it.
+Presence.Set: Sets the status that others see while you are connected: \`online\`, \`away\`, \`busy\` or \`invisible\`.
+Auth.SignUp: Creates an account and signs in. \`displayName\`, \`device\` and \`inviteCode\` are optional. Repeating the call with the same password signs in to the existing account.
+Auth.LogIn: Signs in. If you omit \`device.deviceId\`, the server creates a new device.
+Auth.CreateGuest: Joins a group as a guest, without an account, using the code of an invitation. A guest can read and write only in that group; other calls fail with \`SCOPE_REQUIRED\`. \`requestId\` must be a secret UUID, because repeating the call returns the same guest until that guest is signed out (\`SESSION_REVOKED\`). A guest's access ends when the guest is removed or the invitation is revoked.
+Auth.Refresh: Exchanges a refresh token for new tokens.
+Auth.ChangePassword: Changes your password, revokes all your other sessions and returns new tokens. The call is safe to retry.
+Auth.ListSessions: Lists your active sessions.
+Auth.RevokeSession: Revokes one of your sessions. Pass a session ID or \`current\`.
+Users.Get: Returns a user by ID, or your own account for \`me\`. \`privacy\` is returned only for your own account, and \`lastSeenTimeMs\` only if the user allows it.
+Users.Search: Returns up to 50 matching users. A user matches if each word of \`query\` is a prefix of a word in their name, ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if the server has at most 50. To fetch up to 200 users by ID, pass \`ids\` instead: \`GET /v1/users?ids=usr_ana&ids=usr_bob\`.
+Users.UpdateMe: Updates your \`username\`, \`displayName\`, \`statusText\`, \`pictureUrl\` or \`privacy\`. In \`privacy\`, \`reads\` is \`all\` or \`none\`, and \`lastSeen\` is \`all\`, \`contacts\` or \`none\`.
+Users.DeleteMe: Permanently erases your account. Other users then see \`Deleted user\`, with \`kind\` set to \`deleted\`. Set \`messages\` to \`keep\` to keep your messages, or to \`delete\` to delete them for everyone. If the account has no password, you must have signed in within the last 15 minutes.
+Users.SetContact: Sets a user's contact state to \`friend\`, \`blocked\` or \`none\`. No other user is notified. Friends can see your last-seen time if \`privacy.lastSeen\` is \`contacts\`. While either of two users blocks the other, they cannot message each other.
+Users.ListContacts: Lists your friends and blocked users, in pages. The last page has a \`syncToken\`. Pass it as \`since\` to get only later changes, in which removed contacts have the state \`none\`. If \`whole\` is true, the result is the full list and replaces your local copy.
+Reports.Create: Reports a user (\`userId\`), or up to 10 messages from one user (\`conversationId\`, \`sequences\`), to the server's admins. The report contains the current version of each message. No one else is notified. Repeating a \`requestId\` returns the same report.
+Devices.List: Lists your devices.
+Devices.Update: Updates a device's \`name\`, \`platform\` or push registration (\`push\`). The push \`token\` is never returned.
+Devices.Remove: Signs a device out and removes it.
+Devices.TestPush: Sends a test notification to one of your devices and returns the push service's response within 15 seconds.
+SignIn.BeginProvider: Starts single sign-on (SSO) with OpenID Connect. Save \`ticket\` and open \`url\` in a browser. The identity provider redirects the user to \`returnUrl\`, which must be registered with the provider. Then call \`SignIn.Continue\`.
+SignIn.BeginPasskey: Starts a passkey sign-in, which needs no username or password. Pass \`options\` (WebAuthn JSON) to the browser, and send the browser's response to \`SignIn.Continue\` as \`passkey\`.
+SignIn.Continue: Completes the next step of a sign-in. A \`ticket\` is single-use, expires after 15 minutes and allows five attempts.
+SignIn.ForgotPassword: Emails a password reset link, if the account has an email address. \`account\` is a username or an email address. The response is immediate and does not reveal whether the account exists.
+SignIn.ResetPassword: Sets a new password, revokes all of the account's sessions and signs in. \`ticket\` is the part of the reset link after the \`#\`.
+SignIn.GetOwn: Returns your account's sign-in methods.
+SignIn.SetEmail: Sends a verification code to an email address. Call \`SignIn.ConfirmEmail\` to add the address to your account. An empty \`email\` removes the current address. Pass your current \`password\`; if the account has none, you must have signed in within the last 15 minutes.
+SignIn.ConfirmEmail: Confirms an email address with the verification code.
+SignIn.BeginFactor: Starts setting up a two-factor authentication (2FA) method. For \`totp\`, enter \`secret\` in an authenticator app or scan \`uri\` as a QR code. For \`passkey\`, pass \`options\` to the browser.
+SignIn.AddFactor: Finishes setting up a 2FA method. Send the authenticator app's first \`code\`, or the browser's response as \`passkey\`. Adding the first method returns ten single-use recovery codes.
+SignIn.RemoveFactor: Removes a 2FA method. Removing the last method also deletes the recovery codes.
+SignIn.RenewRecoveryCodes: Replaces all your recovery codes with new ones.
+Sync.ListConversations: Lists your conversations, most recently changed first. Request pages until \`nextPageToken\` is absent, and then save \`syncToken\`. With \`messages=5\`, each of the first five conversations includes its five newest messages in \`recent\`.
+Sync.SyncConversation: Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can read. \`limit\` is the number of newest messages to return (default 50). Later pages contain only additional \`changed\` messages. For groups, the response also includes \`members\` and the receipt \`counts\` of your own messages.
+Topics.List: Lists the event topics. The call requires a service token with the \`events:read\` scope.
+Topics.Read: Returns the events after the last commit of \`group\`, a consumer group name that you choose.
+Topics.Subscribe: Streams events as they occur. An empty response is sent every 20 s as a keepalive.
+Topics.Commit: Marks all events up to \`position\` as processed, so that they are not delivered again.
 POST /signup: Access and refresh tokens
 POST /login: Access and refresh tokens
 POST /refresh-token: Access and refresh tokens
@@ -266,8 +272,12 @@ ListHooksResponse.hooks: Newest first.
 CreateConversationRequest.requestId: A UUID chosen by the caller. Retrying with the same UUID returns the same group.
 UpdateConversationRequest.conversation: The fields that can be updated are name, description, pictureMediaId, settings, keepMs and encryption.
 UpdateConversationRequest.updateMask: The names of the fields to update. If empty, all fields that are set are updated.
-CloseConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches. The same applies to the requests below.
+UpdateConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
+CloseConversationRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 AddMembersRequest.role: One of: member, admin, owner. Defaults to member.
+AddMembersRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
+UpdateMemberRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
+RemoveMemberRequest.ifMatch: If set, the call succeeds only if the conversation's etag still matches.
 MembersChanged.sequence: The sequence of the row that made the change, or the head if nothing changed.
 SetMyStateRequest.me: The fields that can be updated are notify, muteUntilMs, archived, pinned, markedUnread and clearedThrough.
 SetMyStateRequest.hide: Messages to hide permanently for the caller only, on all their devices.
@@ -350,7 +360,7 @@ RevokeSessionRequest.sessionId: A session ID or \`current\`.
 GetUserRequest.userId: A user ID or \`me\`.
 SearchUsersRequest.ids: Up to 200 IDs, as an alternative to a query.
 DeleteMeRequest.password: If the account has no password, the caller must have signed in within the last 15 minutes.
-DeleteMeRequest.messages: What to do with messages that other users have received: \`keep\` or \`delete\`.
+DeleteMeRequest.messages: Whether to \`keep\` or \`delete\` the messages that other users have received.
 SetContactRequest.state: \`none\`, \`friend\` or \`blocked\`.
 ListContactsRequest.since: The syncToken from an earlier response, to return only later changes. If empty, all contacts are returned.
 ListContactsResponse.contacts: If \`since\` is set, this also includes former contacts, with the state \`none\`.

@@ -104,7 +104,7 @@ describe('the documentation site', () => {
     await page.getByRole('navigation').getByRole('link', { name: 'Invite users' }).click();
     await page.getByRole('heading', { level: 1, name: 'Invite users' }).waitFor();
     for (const file of files.filter((name) =>
-      /^(install\/|operate\/|administer\/|reference\/configuration)/.test(name),
+      /^(install\/|operate\/|administer\/|reference\/(configuration|api|cli|metrics))/.test(name),
     )) {
       await page.goto(pathToFileURL(join(folder, file)).href);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, file);

@@ -1,6 +1,7 @@
 /** The operator's view of service quality (R220–R225): `/metrics`, and `parley trace` for a delayed message. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { after, before, describe, it } from 'mocha';
@@ -113,5 +114,21 @@ describe('monitoring', () => {
     assert.equal(await metric('parley_gateway_lost_messages_total'), 0);
     await fetch(`${server.url}/v1/users/me`);
     assert.ok((await metric('parley_gateway_refusals_total{reason="TOKEN_INVALID"}')) >= 1);
+  });
+
+  it('exports only metrics that the reference lists, with the same type and labels', async () => {
+    const reference = readFileSync(
+      new URL('../../docs/reference/metrics.md', import.meta.url),
+      'utf8',
+    );
+    const page = await (await fetch(`${server.url}/metrics`)).text();
+    const types = [...page.matchAll(/^# TYPE (parley_(?!process_)\w+) (\w+)$/gm)];
+    assert.ok(types.length > 50, `only ${types.length} metrics`);
+    for (const [, name = '', type = ''] of types) {
+      const [, sample = ''] = new RegExp(`^${name}(?:_count)?(\\{.*\\})? `, 'm').exec(page) ?? [];
+      const labels = [...sample.matchAll(/(\w+)="/g)].map(([, label = '']) => `\`${label}\``);
+      const row = `| \`${name}\` | ${type} | ${labels.join(', ')} |`;
+      assert.ok(reference.includes(row), row);
+    }
   });
 });

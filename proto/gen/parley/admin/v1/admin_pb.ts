@@ -2,12 +2,14 @@
 // @generated from file parley/admin/v1/admin.proto (package parley.admin.v1, syntax proto3)
 /* eslint-disable */
 
-// What operators ask (docs/operate/command-line.md). Served on a socket inside the data directory, which only the server's own
-// account reaches: its calls carry no token. And by Connect on the HTTP port, `POST /parley.admin.v1.AdminService/…`,
-// for accounts with the role `admin` and service tokens with the scope `admin` (docs/administer/audit.md).
+// The admin API, which the CLI calls (docs/operate/command-line.md). It is served in two places:
 //
-// Lists come in pages: `limit` at most (0 = as many as the server gives at once), from behind `after` on, which is
-// the last one's key. `has_more` says that another page follows.
+// - On a socket in the data directory. Only the server's own system account can open it, so calls need no token.
+// - Over Connect on the HTTP port, as `POST /parley.admin.v1.AdminService/…`, for accounts with the `admin` role and
+//   service tokens with the `admin` scope (docs/administer/audit.md).
+//
+// Lists are paginated. `limit` is the page size (0 means the server's maximum), and `after` is the key of the last item
+// of the previous page. `has_more` is true if another page follows.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";

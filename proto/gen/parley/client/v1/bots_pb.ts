@@ -282,11 +282,23 @@ export const RevokeHookResponseSchema: GenMessage<RevokeHookResponse> = /*@__PUR
   messageDesc(file_parley_client_v1_bots, 10);
 
 /**
+ * Slash commands, buttons and incoming webhooks.
+ *
  * @generated from service parley.client.v1.BotsService
  */
 export const BotsService: GenService<{
   /**
-   * For bots. Sets the commands offered to users in the bot's conversations, replacing the previous commands.
+   * Replaces the calling [bot's](docs/build/bots.md) slash commands. A bot can have up to 50 commands.
+   *
+   * ```http
+   * PUT /v1/bots/me/commands
+   * { "commands": [{ "name": "flip", "description": "Flips a coin" }] }
+   *
+   * 200
+   * {
+   *   "userId": "usr_coin", "kind": "bot", "username": "coin", "displayName": "Coin",
+   *   "commands": [{ "name": "flip", "description": "Flips a coin" }], … }
+   * ```
    *
    * @generated from rpc parley.client.v1.BotsService.SetCommands
    */
@@ -296,8 +308,18 @@ export const BotsService: GenService<{
     output: typeof UserSchema;
   },
   /**
-   * Presses a button in a message. The bot that sent the message receives an event immediately, or when it is next
-   * online.
+   * Presses a [button](docs/build/bots.md#buttons) in a message. The bot receives an event immediately, or when it
+   * reconnects. Repeating a `requestId` does not create a second event.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk/messages/7:press
+   * { "buttonId": "heads" }
+   *
+   * 204
+   * ```
+   *
+   * Errors: `MESSAGE_UNKNOWN`, `BAD_FIELD` (the message no longer has the button), `USER_UNKNOWN` (the bot has left),
+   * `BLOCKED`.
    *
    * @generated from rpc parley.client.v1.BotsService.Press
    */
@@ -307,8 +329,15 @@ export const BotsService: GenService<{
     output: typeof PressResponseSchema;
   },
   /**
-   * Sends a hidden command to a bot in the conversation. No one else sees it. Commands that are not hidden are sent as
-   * messages.
+   * Sends a hidden [command](docs/build/bots.md#slash-commands) to a bot, without showing it to other members. Send
+   * other commands as ordinary messages. In an encrypted group, the call fails with `ENCRYPTION_MISMATCH`.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk:run
+   * { "userId": "usr_coin", "text": "/remind me at noon" }
+   *
+   * 204
+   * ```
    *
    * @generated from rpc parley.client.v1.BotsService.Run
    */
@@ -318,7 +347,20 @@ export const BotsService: GenService<{
     output: typeof RunResponseSchema;
   },
   /**
-   * Creates an incoming webhook URL that posts to a group under its own name. For group owners and admins only.
+   * Creates an [incoming webhook](docs/build/bots.md#incoming-webhooks) that posts to a group under its own name. You
+   * must be an owner or admin of the group. `path` is relative to the server's URL and is returned only once. A group
+   * can have up to 50 webhooks.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_crew/hooks
+   * { "name": "CI" }
+   *
+   * 201
+   * {
+   *   "hookId": "usr_ci", "name": "CI", "path": "/hooks/phk_…", "creatorUserId": "usr_ana",
+   *   "createTimeMs": 1797948135273
+   * }
+   * ```
    *
    * @generated from rpc parley.client.v1.BotsService.CreateHook
    */
@@ -328,6 +370,17 @@ export const BotsService: GenService<{
     output: typeof HookSchema;
   },
   /**
+   * Lists a group's incoming webhooks, newest first, without their paths. A webhook that rejects posts has a
+   * `stopReason`: `creator_not_admin` if its creator is no longer an active owner or admin of the group, or
+   * `removed_from_group` if the webhook's user was removed.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_crew/hooks
+   *
+   * 200
+   * { "hooks": [{ "hookId": "usr_ci", "name": "CI", "creatorUserId": "usr_ana", "createTimeMs": 1797948135273 }] }
+   * ```
+   *
    * @generated from rpc parley.client.v1.BotsService.ListHooks
    */
   listHooks: {
@@ -336,7 +389,13 @@ export const BotsService: GenService<{
     output: typeof ListHooksResponseSchema;
   },
   /**
-   * Revokes the webhook URL within two seconds and removes its user from the group.
+   * Revokes an incoming webhook within two seconds and removes it from the group.
+   *
+   * ```http
+   * DELETE /v1/conversations/cnv_crew/hooks/usr_ci
+   *
+   * 204
+   * ```
    *
    * @generated from rpc parley.client.v1.BotsService.RevokeHook
    */

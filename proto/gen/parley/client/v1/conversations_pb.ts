@@ -97,6 +97,8 @@ export type UpdateConversationRequest = Message<"parley.client.v1.UpdateConversa
   updateMask: string[];
 
   /**
+   * If set, the call succeeds only if the conversation's etag still matches.
+   *
    * @generated from field: string if_match = 4;
    */
   ifMatch: string;
@@ -119,7 +121,7 @@ export type CloseConversationRequest = Message<"parley.client.v1.CloseConversati
   conversationId: string;
 
   /**
-   * If set, the call succeeds only if the conversation's etag still matches. The same applies to the requests below.
+   * If set, the call succeeds only if the conversation's etag still matches.
    *
    * @generated from field: string if_match = 2;
    */
@@ -204,6 +206,8 @@ export type AddMembersRequest = Message<"parley.client.v1.AddMembersRequest"> & 
   role: string;
 
   /**
+   * If set, the call succeeds only if the conversation's etag still matches.
+   *
    * @generated from field: string if_match = 4;
    */
   ifMatch: string;
@@ -236,6 +240,8 @@ export type UpdateMemberRequest = Message<"parley.client.v1.UpdateMemberRequest"
   role: string;
 
   /**
+   * If set, the call succeeds only if the conversation's etag still matches.
+   *
    * @generated from field: string if_match = 4;
    */
   ifMatch: string;
@@ -263,6 +269,8 @@ export type RemoveMemberRequest = Message<"parley.client.v1.RemoveMemberRequest"
   userId: string;
 
   /**
+   * If set, the call succeeds only if the conversation's etag still matches.
+   *
    * @generated from field: string if_match = 3;
    */
   ifMatch: string;
@@ -524,10 +532,30 @@ export const AcceptInviteRequestSchema: GenMessage<AcceptInviteRequest> = /*@__P
   messageDesc(file_parley_client_v1_conversations, 18);
 
 /**
+ * Groups, their members and invitations, and your own settings for each conversation.
+ *
  * @generated from service parley.client.v1.ConversationsService
  */
 export const ConversationsService: GenService<{
   /**
+   * Creates a group. `requestId` is a UUID that you generate; repeating it returns the same group. `settings` is
+   * optional.
+   *
+   * ```http
+   * POST /v1/conversations
+   * { "requestId": "953c6131-…", "name": "Crew", "members": ["usr_bob"] }
+   *
+   * 201
+   * { "conversationId": "cnv_crew", "kind": "group", "name": "Crew", "head": 1, … }
+   * ```
+   *
+   * To create an [end-to-end encrypted](docs/build/protocol-messages.md#encrypted-conversations) group, set
+   * `encryption: mls` and omit `name`.
+   *
+   * Errors: `USER_UNKNOWN`, `GROUP_FULL`, `BLOCKED`. For encrypted groups, this method and `Conversations.AddMembers`
+   * also return `ENCRYPTION_MISMATCH` for guests and for bots without keys, and `KEYS_EXHAUSTED` for users without
+   * keys. The error includes the `userId`.
+   *
    * @generated from rpc parley.client.v1.ConversationsService.Create
    */
   create: {
@@ -536,6 +564,45 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
+   * Returns a conversation and your own state in it.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_talk
+   *
+   * 200
+   * {
+   *   "conversationId": "cnv_talk", "kind": "direct", "creatorUserId": "usr_ana", "encryption": "none",
+   *   "memberCount": 2, "membersMax": 2,
+   *   "settings": { "history": "from_join", "send": "all", "add": "admins" }, "epoch": 1797947910, "head": 3,
+   *   "messageCount": 2,
+   *   "lastMessage": {
+   *     "sequence": 2, "timeMs": 1797948135932, "senderUserId": "usr_bob", "senderDeviceId": "dev_bob",
+   *     "clientMessageId": "01a29e0f-…",
+   *     "content": {
+   *       "message": {
+   *         "text": {
+   *           "body": "Hi Ana, see notes",
+   *           "entities": [{ "type": "mention", "offset": 3, "length": 3, "userId": "usr_ana" }]
+   *         },
+   *         "replyTo": 1
+   *       }
+   *     },
+   *     "changeSequence": 2, "messageId": "msg_…"
+   *   },
+   *   "me": { "role": "member", "historyFrom": 1, "unreadCount": 1, "mentionCount": 1, "notify": "all" },
+   *   "peerUserId": "usr_bob", "createTimeMs": 1797948135903, "updateTimeMs": 1797948135967, "etag": "1"
+   * }
+   * ```
+   *
+   * | Field | Description |
+   * | --- | --- |
+   * | `head` | The sequence of the newest row |
+   * | `messageCount` | The total number of messages, including deleted ones |
+   * | `peerUserId` | In a DM, the other user |
+   * | `peerDeliveredThrough`, `peerReadThrough` | In a DM, the other user's delivery and read markers |
+   * | `me` | Your role, markers, unread count and [settings](docs/reference/api.md#conversationssetmystate) |
+   * | `etag` | The version of the name, settings and roles. New messages do not change it. |
+   *
    * @generated from rpc parley.client.v1.ConversationsService.Get
    */
   get: {
@@ -544,6 +611,20 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
+   * Updates a group's `name`, `description` or `settings`. You must be an owner or admin. The settings are replaced
+   * together: `history` (`from_join` or `all`), `send` (`all` or `admins`), `add` (`admins` or `all`) and `slowModeMs`,
+   * the minimum interval between a member's messages. Owners can also set `keepMs`, the retention period after which
+   * messages are deleted for everyone; 0 uses the server's retention period. If `keptByOperator` is true, only the
+   * operator can change the retention period.
+   *
+   * ```http
+   * PATCH /v1/conversations/cnv_crew
+   * { "name": "Night crew" }
+   *
+   * 200
+   * { "conversationId": "cnv_crew", "kind": "group", "name": "Night crew", "head": 2, … }
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.Update
    */
   update: {
@@ -552,6 +633,15 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
+   * Permanently closes a group. You must be an owner. The group's messages remain readable.
+   *
+   * ```http
+   * DELETE /v1/conversations/cnv_crew
+   *
+   * 200
+   * { "conversationId": "cnv_crew", "kind": "group", "name": "Night crew", "closed": true, "head": 6, … }
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.Close
    */
   close: {
@@ -560,6 +650,27 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
+   * Lists the members of a conversation.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_crew/members
+   *
+   * 200
+   * {
+   *   "members": [
+   *     { "userId": "usr_ana", "role": "owner", "joinTimeMs": 1797948136055, "joinSequence": 1 },
+   *     {
+   *       "userId": "usr_bob", "role": "admin", "joinTimeMs": 1797948136055, "joinSequence": 1,
+   *       "invitedBy": "usr_ana"
+   *     },
+   *     {
+   *       "userId": "usr_cid", "role": "member", "joinTimeMs": 1797948136128, "joinSequence": 3,
+   *       "invitedBy": "usr_ana"
+   *     }
+   *   ]
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.ListMembers
    */
   listMembers: {
@@ -568,6 +679,27 @@ export const ConversationsService: GenService<{
     output: typeof ListMembersResponseSchema;
   },
   /**
+   * Adds users to a group. `role` is optional, and adding an existing member is not an error. One request can hold
+   * about 7,500 users.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_crew/members
+   * { "userIds": ["usr_cid"] }
+   *
+   * 200
+   * {
+   *   "members": [
+   *     {
+   *       "userId": "usr_cid", "role": "member", "joinTimeMs": 1797948136128, "joinSequence": 3,
+   *       "invitedBy": "usr_ana"
+   *     }
+   *   ],
+   *   "sequence": 3
+   * }
+   * ```
+   *
+   * Errors: `USER_UNKNOWN`, `GROUP_FULL`, `ROLE_REQUIRED`.
+   *
    * @generated from rpc parley.client.v1.ConversationsService.AddMembers
    */
   addMembers: {
@@ -576,6 +708,25 @@ export const ConversationsService: GenService<{
     output: typeof MembersChangedSchema;
   },
   /**
+   * Sets a member's role to `member`, `admin` or `owner`. You must be an owner. To transfer ownership, make the other
+   * user an owner and then make yourself an admin. A guest's role cannot be changed.
+   *
+   * ```http
+   * PATCH /v1/conversations/cnv_crew/members/usr_bob
+   * { "role": "admin" }
+   *
+   * 200
+   * {
+   *   "members": [
+   *     {
+   *       "userId": "usr_bob", "role": "admin", "joinTimeMs": 1797948136055, "joinSequence": 1,
+   *       "invitedBy": "usr_ana"
+   *     }
+   *   ],
+   *   "sequence": 4
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.UpdateMember
    */
   updateMember: {
@@ -584,6 +735,17 @@ export const ConversationsService: GenService<{
     output: typeof MembersChangedSchema;
   },
   /**
+   * Removes a member from a group. To leave the group, pass `me` as the user ID.
+   *
+   * ```http
+   * DELETE /v1/conversations/cnv_crew/members/usr_cid
+   *
+   * 200
+   * { "sequence": 5 }
+   * ```
+   *
+   * Errors: `ROLE_REQUIRED`, `LAST_OWNER`.
+   *
    * @generated from rpc parley.client.v1.ConversationsService.RemoveMember
    */
   removeMember: {
@@ -592,6 +754,22 @@ export const ConversationsService: GenService<{
     output: typeof MembersChangedSchema;
   },
   /**
+   * Updates your own settings for a conversation on all your devices: `notify` (`all`, `mentions` or `none`),
+   * `muteUntilMs`, `pinned`, `archived` and `markedUnread`.
+   *
+   * Two more fields permanently remove messages from your view on all your devices, without affecting other members.
+   * `clearedThrough` clears the history up to and including that message and marks it as read. `hide` hides individual
+   * messages, which are then listed in `me.hidden`. Hiding more than 1,000 messages in a conversation fails with
+   * `QUOTA_EXCEEDED`. The server no longer returns cleared or hidden messages to you.
+   *
+   * ```http
+   * PATCH /v1/conversations/cnv_crew/me
+   * { "notify": "mentions", "pinned": true }
+   *
+   * 200
+   * { "conversationId": "cnv_crew", "kind": "group", "name": "Night crew", "head": 4, … }
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.SetMyState
    */
   setMyState: {
@@ -600,6 +778,28 @@ export const ConversationsService: GenService<{
     output: typeof ConversationSchema;
   },
   /**
+   * Creates a group invitation. Its code also works as the web client link `https://…/join/<code>`. Anyone who can add
+   * members can create an invitation. You can limit it with `usesMax`, `expireTimeMs` and `targetUserId`, the only user
+   * who may accept it. `requestId` is a UUID that you generate; repeating it returns the same invitation.
+   *
+   * An invitation stops working when its creator leaves the group, is removed, or loses permission to invite. An
+   * invitation with a `targetUserId` also stops working when that user leaves or is removed. Guests who already joined
+   * stay until you revoke the invitation. An invitation cannot be used while its creator is disabled, or while its
+   * creator or its target blocks the other.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_crew/invites
+   * { "usesMax": 5, "expireTimeMs": 1798552935258 }
+   *
+   * 201
+   * {
+   *   "inviteId": "inv_crew", "code": "1sbq…", "conversationId": "cnv_crew", "usesMax": 5,
+   *   "expireTimeMs": 1798552935258, "creatorUserId": "usr_ana", "createTimeMs": 1797948136205
+   * }
+   * ```
+   *
+   * Errors: `ROLE_REQUIRED`, `USER_UNKNOWN`, `QUOTA_EXCEEDED` (more than 50 invitations).
+   *
    * @generated from rpc parley.client.v1.ConversationsService.CreateInvite
    */
   createInvite: {
@@ -608,6 +808,16 @@ export const ConversationsService: GenService<{
     output: typeof InviteSchema;
   },
   /**
+   * Lists a group's invitations, newest first. Owners and admins see all invitations, and other members see only their
+   * own.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_crew/invites
+   *
+   * 200
+   * { "invites": [{ "inviteId": "inv_crew", "code": "1sbq…", "uses": 2, "guestCount": 1, … }] }
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.ListInvites
    */
   listInvites: {
@@ -616,6 +826,14 @@ export const ConversationsService: GenService<{
     output: typeof ListInvitesResponseSchema;
   },
   /**
+   * Revokes an invitation and removes the guests who joined with it.
+   *
+   * ```http
+   * DELETE /v1/conversations/cnv_crew/invites/inv_crew
+   *
+   * 204
+   * ```
+   *
    * @generated from rpc parley.client.v1.ConversationsService.RevokeInvite
    */
   revokeInvite: {
@@ -624,7 +842,19 @@ export const ConversationsService: GenService<{
     output: typeof RevokeInviteResponseSchema;
   },
   /**
-   * Returns the preview shown on an invitation link's page. No token is required.
+   * Returns a preview of the group for an invitation code. The call requires no token and is limited to 20 requests per
+   * minute per IP address.
+   *
+   * ```http
+   * GET /v1/invites/1sbq…
+   *
+   * 200
+   * { "name": "Night crew", "memberCount": 4 }
+   * ```
+   *
+   * For an encrypted group, the response has `encrypted` and no name.
+   *
+   * Errors: `INVITE_UNKNOWN`, `INVITE_EXPIRED`, `CONVERSATION_CLOSED`, `RATE_LIMITED`.
    *
    * @generated from rpc parley.client.v1.ConversationsService.GetInvite
    */
@@ -634,6 +864,19 @@ export const ConversationsService: GenService<{
     output: typeof InvitePreviewSchema;
   },
   /**
+   * Joins the group with an invitation code. The call also succeeds if you are already a member.
+   *
+   * ```http
+   * POST /v1/invites/1sbq…:accept
+   *
+   * 200
+   * { "conversationId": "cnv_crew", "kind": "group", "name": "Night crew", "head": 7, … }
+   * ```
+   *
+   * Errors: the same as for `Conversations.GetInvite`, `GROUP_FULL`, `KEYS_EXHAUSTED` (the group is encrypted and you
+   * have no keys yet), `NOT_A_MEMBER` (you were removed from the group). A removed user can rejoin only by being added,
+   * or with an invitation that has their `targetUserId`.
+   *
    * @generated from rpc parley.client.v1.ConversationsService.AcceptInvite
    */
   acceptInvite: {

@@ -360,12 +360,26 @@ export const GetVaultResponseSchema: GenMessage<GetVaultResponse> = /*@__PURE__*
   messageDesc(file_parley_client_v1_keys, 12);
 
 /**
+ * Public keys for end-to-end encryption, and the vault that an account's devices share.
+ *
  * @generated from service parley.client.v1.KeysService
  */
 export const KeysService: GenService<{
   /**
-   * Registers this device as able to read encrypted conversations, and uploads the keys that other users need to add
-   * its account to one.
+   * Publishes the keys that other users need to [encrypt](docs/build/protocol-sync.md#encryption-keys) messages for
+   * you, and marks this device as able to read encrypted messages. In the response, `packages` is the number of
+   * remaining key packages.
+   *
+   * ```http
+   * POST /v1/keys
+   * { "accountKey": "o3Jqm1Zc", "packages": ["AAEAAQAC", "AAEAAQAD"], "lastPackage": "AAEAAQAE" }
+   *
+   * 200
+   * { "packages": 2 }
+   * ```
+   *
+   * Errors: `VERSION_CONFLICT` (the account has a different `accountKey`). Set `replace` to overwrite the key. This
+   * deletes the old key packages, and your other devices must publish their keys again.
    *
    * @generated from rpc parley.client.v1.KeysService.Put
    */
@@ -375,7 +389,16 @@ export const KeysService: GenService<{
     output: typeof PutKeysResponseSchema;
   },
   /**
-   * Returns the accounts' keys, and whether a new conversation with them can be encrypted.
+   * Returns the public keys of up to 200 users, or your own by default. Users without keys are omitted. `ready` is true
+   * if a new conversation can be encrypted: the user is not a bot and all of their devices that were active in the last
+   * 30 days can read encrypted messages.
+   *
+   * ```http
+   * GET /v1/keys?userIds=usr_bob&userIds=usr_cyd
+   *
+   * 200
+   * { "accounts": [{ "userId": "usr_bob", "accountKey": "m1Zco3Jq", "ready": true, "sinceTimeMs": 1797948135273 }] }
+   * ```
    *
    * @generated from rpc parley.client.v1.KeysService.Get
    */
@@ -385,8 +408,19 @@ export const KeysService: GenService<{
     output: typeof GetKeysResponseSchema;
   },
   /**
-   * Claims one key package from each account. A claimed package is not given to anyone else. Rejected once the caller
-   * has claimed 100 in a minute.
+   * Claims one key package for each of up to 200 users. Each package is issued only once, except for an account's
+   * last-resort package, which is reused when no others remain.
+   *
+   * ```http
+   * POST /v1/keys:claim
+   * { "userIds": ["usr_bob"] }
+   *
+   * 200
+   * { "packages": [{ "userId": "usr_bob", "package": "AAEAAQAC" }] }
+   * ```
+   *
+   * Errors: `KEYS_EXHAUSTED` (the user in `userId` has no packages, and none are claimed for any user), `RATE_LIMITED`
+   * (after 100 packages in a minute).
    *
    * @generated from rpc parley.client.v1.KeysService.Claim
    */
@@ -396,7 +430,20 @@ export const KeysService: GenService<{
     output: typeof ClaimKeysResponseSchema;
   },
   /**
-   * Writes one entry to the caller's vault.
+   * Writes an entry to your vault, which your devices share and encrypt themselves. Set `version` to the version that
+   * you are replacing, or omit it for a new entry. An empty `sealed` deletes the entry.
+   *
+   * ```http
+   * PUT /v1/keys/vault
+   * { "name": "recovery", "sealed": "AQAAAAEm", "version": 3 }
+   *
+   * 200
+   * { "version": 4 }
+   * ```
+   *
+   * Errors: `VERSION_CONFLICT` (includes the current `version`), `PAYLOAD_TOO_LARGE` (more than 190 KiB),
+   * `QUOTA_EXCEEDED` (the vault is full), `DEVICE_UNKNOWN` (a `device/…` or `keys/…` entry refers to a device that is
+   * not yours). Entries with these prefixes are deleted with their device.
    *
    * @generated from rpc parley.client.v1.KeysService.PutVault
    */
@@ -406,6 +453,16 @@ export const KeysService: GenService<{
     output: typeof PutVaultResponseSchema;
   },
   /**
+   * Returns entries from your vault, sorted by name. Pass up to 50 `names`, or a `prefix` to get all entries whose
+   * names start with it.
+   *
+   * ```http
+   * GET /v1/keys/vault?names=recovery
+   *
+   * 200
+   * { "entries": [{ "name": "recovery", "version": 4, "sealed": "AQAAAAEm" }] }
+   * ```
+   *
    * @generated from rpc parley.client.v1.KeysService.GetVault
    */
   getVault: {

@@ -325,10 +325,35 @@ export const MakeLinkCardResponseSchema: GenMessage<MakeLinkCardResponse> = /*@_
   messageDesc(file_parley_client_v1_media, 11);
 
 /**
+ * File uploads and downloads.
+ *
  * @generated from service parley.client.v1.MediaService
  */
 export const MediaService: GenService<{
   /**
+   * Starts a [file upload](docs/build/protocol-messages.md#files). The response has an upload URL for each part whose
+   * hash you provide, up to 100. Repeating a `requestId` (a UUID) returns the same file.
+   *
+   * ```http
+   * POST /v1/media
+   * {
+   *   "mimeType": "image/webp", "sizeBytes": 48211, "name": "sails.webp",
+   *   "parts": [{ "number": 1, "sha256": "n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg=" }]
+   * }
+   *
+   * 201
+   * {
+   *   "media": {
+   *     "mediaId": "med_sails", "kind": "image", "mimeType": "image/webp", "sizeBytes": 48211, "state": "uploading",
+   *     "name": "sails.webp", "createTimeMs": 1797948135273
+   *   },
+   *   "partBytes": 8388736,
+   *   "parts": [{ "number": 1, "url": "/v1/files/…/1?…" }]
+   * }
+   * ```
+   *
+   * Errors: `MEDIA_TYPE`, `PAYLOAD_TOO_LARGE`, `QUOTA_EXCEEDED`, `FEATURE_DISABLED` (uploads are disabled).
+   *
    * @generated from rpc parley.client.v1.MediaService.Create
    */
   create: {
@@ -337,8 +362,19 @@ export const MediaService: GenService<{
     output: typeof UploadSchema;
   },
   /**
-   * Returns upload URLs for parts, either initially or to resume an interrupted upload. Parts that are already uploaded
-   * get no URL.
+   * Returns upload URLs for additional parts, or for parts whose URLs have expired. Parts that are already uploaded are
+   * listed in `receivedParts` and get no URL.
+   *
+   * ```http
+   * POST /v1/media/med_sails/parts
+   * { "parts": [{ "number": 1, "sha256": "n4bQgYhMfWWaL+qgxVrQFaO/TxsrC4Is0V1sFbDwCgg=" }] }
+   *
+   * 200
+   * {
+   *   "media": { "mediaId": "med_sails", "state": "uploading", "receivedParts": [1], … },
+   *   "partBytes": 8388736
+   * }
+   * ```
    *
    * @generated from rpc parley.client.v1.MediaService.OpenParts
    */
@@ -348,6 +384,22 @@ export const MediaService: GenService<{
     output: typeof UploadSchema;
   },
   /**
+   * Completes an upload. If you provide `sha256`, the server checks it against the uploaded parts.
+   *
+   * ```http
+   * POST /v1/media/med_sails:complete
+   * {}
+   *
+   * 200
+   * {
+   *   "mediaId": "med_sails", "kind": "image", "mimeType": "image/webp", "sizeBytes": 48211,
+   *   "sha256": "PFgZ4Q3dDRU6J1oRZdpIRw6RR5ZsJBmHmhLcmWYb4FE=", "state": "ready", "url": "/v1/files/…?…",
+   *   "urlExpireTimeMs": 1797949035273, "name": "sails.webp", "createTimeMs": 1797948135273
+   * }
+   * ```
+   *
+   * Errors: `MEDIA_NOT_READY` (parts are missing), `CHECKSUM_MISMATCH`.
+   *
    * @generated from rpc parley.client.v1.MediaService.Complete
    */
   complete: {
@@ -356,7 +408,17 @@ export const MediaService: GenService<{
     output: typeof MediaSchema;
   },
   /**
-   * Available to the uploader and to anyone who can read a message that references the file.
+   * Returns a file that you uploaded, or that is attached to a message that you can read. Specifying the message speeds
+   * up the lookup.
+   *
+   * ```http
+   * GET /v1/media/med_sails?conversationId=cnv_talk&sequence=7
+   *
+   * 200
+   * { "mediaId": "med_sails", "kind": "image", "state": "ready", "url": "/v1/files/…?…", … }
+   * ```
+   *
+   * Errors: `MEDIA_UNKNOWN`.
    *
    * @generated from rpc parley.client.v1.MediaService.Get
    */
@@ -366,7 +428,13 @@ export const MediaService: GenService<{
     output: typeof MediaSchema;
   },
   /**
-   * Only the uploader can delete a file. Messages that reference it remain, without the file.
+   * Deletes a file that you uploaded. Messages that refer to it remain, without the file.
+   *
+   * ```http
+   * DELETE /v1/media/med_sails
+   *
+   * 204
+   * ```
    *
    * @generated from rpc parley.client.v1.MediaService.Delete
    */
@@ -376,8 +444,25 @@ export const MediaService: GenService<{
     output: typeof DeleteMediaResponseSchema;
   },
   /**
-   * Fetches a public page to build a link preview for a message's `card`. Never call this for links in encrypted
-   * conversations.
+   * Creates a [link preview](docs/build/protocol-messages.md#link-previews) to send as a message's `card`. The server
+   * fetches only public addresses, times out after 3 seconds, and caches the result for all users for a day. The
+   * response is empty if the page is unavailable or has no title. The preview image is stored as one of your files and
+   * is deleted after a day unless a message refers to it. Never call this method for links in encrypted conversations.
+   *
+   * ```http
+   * POST /v1/link-cards
+   * { "url": "https://harbour.example/tides" }
+   *
+   * 200
+   * {
+   *   "card": {
+   *     "url": "https://harbour.example/tides", "title": "Today's tides", "description": "High water at noon.",
+   *     "picture": { "mediaId": "med_tide", "width": 720, "height": 378, "preview": "UklGRg==", … }
+   *   }
+   * }
+   * ```
+   *
+   * Errors: `RATE_LIMITED` (more than 20 per minute), `OVERLOADED`, `FEATURE_DISABLED` (link previews are disabled).
    *
    * @generated from rpc parley.client.v1.MediaService.MakeLinkCard
    */

@@ -662,10 +662,97 @@ export const ReactorSchema: GenMessage<Reactor> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_messages, 18);
 
 /**
+ * Sending, reading and searching messages, and receipts.
+ *
  * @generated from service parley.client.v1.MessagesService
  */
 export const MessagesService: GenService<{
   /**
+   * Sends a message. Over HTTP, set an `Idempotency-Key` header and reuse it when you retry. Clients with an outbox
+   * send over the [live connection](docs/build/protocol-sync.md) instead.
+   *
+   * ```http
+   * POST /v1/conversations/direct:usr_bob/messages
+   * Idempotency-Key: 86684d63-38a3-4741-bed1-6bfb85331ecc
+   * { "body": { "message": { "text": { "body": "Hello Bob" } } } }
+   *
+   * 201
+   * {
+   *   "conversationId": "cnv_talk", "sequence": 1, "messageId": "msg_…", "timeMs": 1797948135903,
+   *   "queued": 1
+   * }
+   * ```
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk/messages
+   * {
+   *   "body": {
+   *     "message": {
+   *       "text": {
+   *         "body": "Hi Ana, see notes",
+   *         "entities": [{ "type": "mention", "offset": 3, "length": 3, "userId": "usr_ana" }]
+   *       },
+   *       "replyTo": 1
+   *     }
+   *   }
+   * }
+   *
+   * 201
+   * {
+   *   "conversationId": "cnv_talk", "sequence": 2, "messageId": "msg_…", "timeMs": 1797948135932,
+   *   "queued": 1
+   * }
+   * ```
+   *
+   * To edit a message, use PATCH. To delete it, use DELETE. Each appends a new row and returns that row's sequence:
+   *
+   * ```http
+   * PATCH /v1/conversations/cnv_talk/messages/1
+   * { "message": { "text": { "body": "Hello, Bob" } } }
+   *
+   * 200
+   * {
+   *   "conversationId": "cnv_talk", "sequence": 3, "messageId": "msg_…", "timeMs": 1797948135967,
+   *   "queued": 1
+   * }
+   * ```
+   *
+   * ```http
+   * DELETE /v1/conversations/cnv_talk/messages/1
+   *
+   * 200
+   * {
+   *   "conversationId": "cnv_talk", "sequence": 4, "messageId": "msg_…", "timeMs": 1797948136040,
+   *   "queued": 1
+   * }
+   * ```
+   *
+   * To add a reaction, use PUT with the percent-encoded emoji in the path. To remove it, use DELETE on the same path:
+   *
+   * ```http
+   * PUT /v1/conversations/cnv_talk/messages/2/reactions/%F0%9F%91%8D
+   *
+   * 200
+   * {
+   *   "conversationId": "cnv_talk", "sequence": 5, "messageId": "msg_…", "timeMs": 1797948136071,
+   *   "queued": 1
+   * }
+   * ```
+   *
+   * To pin a message, send a `pin` body. To unpin it, send the same body with `"op": "remove"`:
+   *
+   * ```http
+   * POST /v1/conversations/cnv_crew/messages
+   * { "body": { "pin": { "target": { "sequence": 2 }, "op": "add" } } }
+   *
+   * 201
+   * { "conversationId": "cnv_crew", "sequence": 6, "messageId": "msg_…", "timeMs": 1797948136093 }
+   * ```
+   *
+   * Errors: `NOT_A_MEMBER`, `ROLE_REQUIRED`, `CONVERSATION_CLOSED`, `SLOW_MODE`, `BAD_TEXT`, `QUOTA_EXCEEDED`,
+   * `PAYLOAD_TOO_LARGE`, `MESSAGE_UNKNOWN` (also for `replyTo` and `forwardOf`), `TARGET_DELETED`,
+   * `EDIT_WINDOW_PASSED`, `IDEMPOTENCY_CONFLICT`.
+   *
    * @generated from rpc parley.client.v1.MessagesService.Send
    */
   send: {
@@ -674,6 +761,37 @@ export const MessagesService: GenService<{
     output: typeof CommitSchema;
   },
   /**
+   * Lists messages in their current state, oldest first. Edits and deletions are not listed separately, but a group's
+   * system messages are. Select the page with at most one of these parameters:
+   *
+   * | Parameter | Page |
+   * | --- | --- |
+   * | none | The newest messages |
+   * | `before=100` | The messages just before that sequence |
+   * | `after=100` | The messages just after that sequence; `after=0` starts at the first message |
+   * | `around=100` | Half the page up to that sequence and half after it |
+   * | `atTimeMs=…` | The messages around that time |
+   *
+   * `limit` defaults to 50 and can be at most 200. `samples` (up to 64) adds sequence and time pairs from across the
+   * conversation, for drawing a scroll bar. `cut` is true if the page was shortened because of its size. To get a
+   * single message, use `GET …/messages/{sequence}`.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_talk/messages?before=2&limit=1
+   *
+   * 200
+   * {
+   *   "messages": [
+   *     {
+   *       "sequence": 1, "timeMs": 1797948135903, "senderUserId": "usr_ana", "senderDeviceId": "dev_ana",
+   *       "clientMessageId": "86684d63-…", "content": { "message": { "text": { "body": "Hello Bob" } } },
+   *       "changeSequence": 1, "messageId": "msg_…"
+   *     }
+   *   ],
+   *   "asOf": 2, "first": 1, "head": 2
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.MessagesService.List
    */
   list: {
@@ -682,6 +800,39 @@ export const MessagesService: GenService<{
     output: typeof ListMessagesResponseSchema;
   },
   /**
+   * Returns the conversation's raw log, in which edits and deletions are separate rows. It starts after the cursor or,
+   * without a cursor, at the first row that you can read. Use it for exports and for bots that need every change in
+   * order.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_talk/rows?cursor.epoch=1797947910&cursor.sequence=1
+   *
+   * 200
+   * {
+   *   "rows": [
+   *     {
+   *       "sequence": 2, "timeMs": 1797948135932, "senderUserId": "usr_bob", "senderDeviceId": "dev_bob",
+   *       "clientMessageId": "01a29e0f-…",
+   *       "body": {
+   *         "message": {
+   *           "text": {
+   *             "body": "Hi Ana, see notes",
+   *             "entities": [{ "type": "mention", "offset": 3, "length": 3, "userId": "usr_ana" }]
+   *           },
+   *           "replyTo": 1
+   *         }
+   *       }
+   *     },
+   *     {
+   *       "sequence": 3, "timeMs": 1797948135967, "senderUserId": "usr_ana", "senderDeviceId": "dev_ana",
+   *       "clientMessageId": "01a29e0f-…",
+   *       "body": { "edit": { "target": { "sequence": 1 }, "message": { "text": { "body": "Hello, Bob" } } } }
+   *     }
+   *   ],
+   *   "cursor": { "epoch": 1797947910, "sequence": 3 }, "head": 3
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.MessagesService.ListRows
    */
   listRows: {
@@ -690,6 +841,16 @@ export const MessagesService: GenService<{
     output: typeof ListRowsResponseSchema;
   },
   /**
+   * Reports this device's delivery markers (`delivered`) and read markers (`read`). Markers from another epoch are
+   * ignored.
+   *
+   * ```http
+   * POST /v1/receipts
+   * { "read": [{ "conversationId": "cnv_talk", "epoch": 1797947910, "sequence": 1 }] }
+   *
+   * 204
+   * ```
+   *
    * @generated from rpc parley.client.v1.MessagesService.Report
    */
   report: {
@@ -698,6 +859,24 @@ export const MessagesService: GenService<{
     output: typeof ReportResponseSchema;
   },
   /**
+   * Lists the delivery and read receipts of a message. `of` is the number of recipients, and `queued` is the number of
+   * offline recipients who have not received the message.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_talk/messages/1/receipts
+   *
+   * 200
+   * {
+   *   "counts": { "sequence": 1, "of": 1, "delivered": 1, "read": 1 },
+   *   "receipts": [
+   *     {
+   *       "userId": "usr_bob", "deliveredThrough": 1, "readThrough": 1, "deliveredTimeMs": 1797948136006,
+   *       "readTimeMs": 1797948136006
+   *     }
+   *   ]
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.MessagesService.ListReceipts
    */
   listReceipts: {
@@ -706,7 +885,15 @@ export const MessagesService: GenService<{
     output: typeof ListReceiptsResponseSchema;
   },
   /**
-   * Lists the users who reacted to a message, in the order in which they joined.
+   * Lists the users who reacted to a message, in the order in which they joined the conversation. Pass `emoji` to
+   * filter by reaction.
+   *
+   * ```http
+   * GET /v1/conversations/cnv_talk/messages/2/reactions
+   *
+   * 200
+   * { "reactors": [{ "userId": "usr_bob", "emojis": ["👍"] }] }
+   * ```
    *
    * @generated from rpc parley.client.v1.MessagesService.ListReactions
    */
@@ -716,7 +903,19 @@ export const MessagesService: GenService<{
     output: typeof ListReactionsResponseSchema;
   },
   /**
-   * Searches the messages that the caller may read, in all conversations or in one.
+   * Searches the messages that you can read. Every word of `query` must match a word or word prefix, ignoring case and
+   * accents. Filter with `conversationId`, `senderUserId`, `kind` (`file` or `link`), `fromTimeMs` and `untilTimeMs`,
+   * and set `order` to `newest` or `best`. Messages become searchable about a second after they are sent. `highlights`
+   * are ranges in `snippet`, in UTF-16 code units. A page may be short or empty, so continue until `nextPageToken` is
+   * absent.
+   *
+   * ```http
+   * GET /v1/search/messages?query=tide
+   *
+   * 200
+   * { "hits": [{ "conversationId": "cnv_talk", "sequence": 7, "senderUserId": "usr_bob", "timeMs": 1770000000000,
+   *   "snippet": "The tide tables are here", "highlights": [{ "offset": 4, "length": 4 }] }] }
+   * ```
    *
    * @generated from rpc parley.client.v1.MessagesService.Search
    */

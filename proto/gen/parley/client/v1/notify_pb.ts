@@ -81,11 +81,25 @@ export const SendNotificationResponseSchema: GenMessage<SendNotificationResponse
   messageDesc(file_parley_client_v1_notify, 1);
 
 /**
+ * Push notifications that your own services send to users.
+ *
  * @generated from service parley.client.v1.NotifyService
  */
 export const NotifyService: GenService<{
   /**
-   * For services only. Requires a service token with the notify scope.
+   * Sends a push notification [from a service](docs/administer/push.md#send-notifications-from-a-service). The call
+   * requires a service token with the `notify` scope. `data` is passed to the app.
+   *
+   * ```http
+   * POST /v1/notifications
+   * { "userId": "usr_ana", "title": "Order 7", "body": "is on its way", "data": { "order": "7" } }
+   *
+   * 202
+   * { "notificationId": "evt_order7", "devices": 2 }
+   * ```
+   *
+   * Errors: `SCOPE_REQUIRED` (also for user tokens), `USER_UNKNOWN`, `RATE_LIMITED` (more than 120 per hour for one
+   * user).
    *
    * @generated from rpc parley.client.v1.NotifyService.Send
    */

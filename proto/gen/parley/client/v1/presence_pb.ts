@@ -81,10 +81,28 @@ export const SetPresenceRequestSchema: GenMessage<SetPresenceRequest> = /*@__PUR
   messageDesc(file_parley_client_v1_presence, 2);
 
 /**
+ * Online status and last-seen times.
+ *
  * @generated from service parley.client.v1.PresenceService
  */
 export const PresenceService: GenService<{
   /**
+   * Returns the [presence](docs/build/protocol-sync.md#presence) of up to 200 users. To include members of a group,
+   * list the group in `conversations`. Users whose presence you cannot see are omitted. Your own status is returned as
+   * you set it.
+   *
+   * ```http
+   * GET /v1/presence?userIds=usr_bob&userIds=usr_cyd&conversations=cnv_talk
+   *
+   * 200
+   * {
+   *   "users": [
+   *     { "userId": "usr_bob", "status": "busy" },
+   *     { "userId": "usr_cyd", "status": "offline", "lastSeenTimeMs": 1797948135273 }
+   *   ]
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.PresenceService.Get
    */
   get: {
@@ -93,6 +111,16 @@ export const PresenceService: GenService<{
     output: typeof GetPresenceResponseSchema;
   },
   /**
+   * Sets the status that others see while you are connected: `online`, `away`, `busy` or `invisible`.
+   *
+   * ```http
+   * PUT /v1/presence/me
+   * { "status": "away" }
+   *
+   * 200
+   * { "userId": "usr_ana", "status": "away" }
+   * ```
+   *
    * @generated from rpc parley.client.v1.PresenceService.Set
    */
   set: {

@@ -556,14 +556,26 @@ export const ConfirmEmailResponseSchema: GenMessage<ConfirmEmailResponse> = /*@_
   messageDesc(file_parley_client_v1_sign_in, 21);
 
 /**
- * A sign-in may take several steps. Each step returns a `ticket` to pass to the next. A ticket is valid for a few
- * minutes, on any node.
+ * Sign-in methods beyond a username and password. A sign-in may take several steps. Each step returns a `ticket` to
+ * pass to the next, on any node.
  *
  * @generated from service parley.client.v1.SignInService
  */
 export const SignInService: GenService<{
   /**
-   * Returns the page where the user signs in with a company account or another identity provider (OpenID Connect).
+   * Starts single sign-on (SSO) with OpenID Connect. Save `ticket` and open `url` in a browser. The identity provider
+   * redirects the user to `returnUrl`, which must be registered with the provider. Then call `SignIn.Continue`.
+   *
+   * ```http
+   * POST /v1/auth/provider
+   * { "returnUrl": "https://chat.example.org/sign-in" }
+   *
+   * 200
+   * { "ticket": "tpNcQ…", "url": "https://login.example.org/auth?client_id=parley&code_challenge=…" }
+   * ```
+   *
+   * Errors: `FEATURE_DISABLED` (SSO is not configured), `BAD_FIELD` (the return URL is not allowed),
+   * `BACKEND_UNAVAILABLE`.
    *
    * @generated from rpc parley.client.v1.SignInService.BeginProvider
    */
@@ -573,7 +585,16 @@ export const SignInService: GenService<{
     output: typeof BeginProviderResponseSchema;
   },
   /**
-   * Starts a passkey sign-in, which needs no username or password.
+   * Starts a passkey sign-in, which needs no username or password. Pass `options` (WebAuthn JSON) to the browser, and
+   * send the browser's response to `SignIn.Continue` as `passkey`.
+   *
+   * ```http
+   * POST /v1/auth/passkey
+   * {}
+   *
+   * 200
+   * { "ticket": "wq71A…", "options": "{\"challenge\":\"…\",\"rpId\":\"chat.example.org\"}" }
+   * ```
    *
    * @generated from rpc parley.client.v1.SignInService.BeginPasskey
    */
@@ -583,6 +604,27 @@ export const SignInService: GenService<{
     output: typeof BeginPasskeyResponseSchema;
   },
   /**
+   * Completes the next step of a sign-in. A `ticket` is single-use, expires after 15 minutes and allows five attempts.
+   * The other fields depend on the source of the ticket:
+   *
+   * | Ticket source | Field to send |
+   * | --- | --- |
+   * | `SignIn.BeginProvider` | `returnedUrl`: the full URL to which the provider redirected the user |
+   * | `SignIn.BeginPasskey` | `passkey`: the browser's response |
+   * | A `SECOND_FACTOR_REQUIRED` error | `code`: an authenticator or recovery code; or `passkey`: the browser's response to `metadata.passkey`. If `metadata.factors` is empty, the user must set up 2FA: add `metadata.secret` or `uri` to an authenticator app and send its first `code`. The response then includes `recoveryCodes`. |
+   * | An `EMAIL_CODE_REQUIRED` error | `code`: the code from the email |
+   *
+   * ```http
+   * POST /v1/auth/continue
+   * { "ticket": "tpNcQ…", "returnedUrl": "https://chat.example.org/sign-in?code=xyz&state=…" }
+   *
+   * 200
+   * { "tokens": { "accessToken": "eyJ…", … }, "user": { "userId": "usr_ana", … } }
+   * ```
+   *
+   * Errors: `STEP_EXPIRED`, `CODE_WRONG`, `NOT_ADMITTED` (the provider or the server's rules denied access),
+   * `SIGNUP_CLOSED` (with `metadata.field: inviteCode` if a sign-up code is needed), `ACCOUNT_SUSPENDED`.
+   *
    * @generated from rpc parley.client.v1.SignInService.Continue
    */
   continue: {
@@ -591,8 +633,16 @@ export const SignInService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
-   * Sends a password reset link to the account's email address, if there is one. The response does not reveal whether
-   * there is.
+   * Emails a password reset link, if the account has an email address. `account` is a username or an email address. The
+   * response is immediate and does not reveal whether the account exists.
+   *
+   * ```http
+   * POST /v1/auth/forgotten
+   * { "account": "ana", "language": "en" }
+   *
+   * 202
+   * {}
+   * ```
    *
    * @generated from rpc parley.client.v1.SignInService.ForgotPassword
    */
@@ -602,7 +652,19 @@ export const SignInService: GenService<{
     output: typeof ForgotPasswordResponseSchema;
   },
   /**
-   * Resets the password, using the part of the reset link after the #. Ends all other sessions.
+   * Sets a new password, revokes all of the account's sessions and signs in. `ticket` is the part of the reset link
+   * after the `#`.
+   *
+   * ```http
+   * POST /v1/auth/reset
+   * { "ticket": "hB3xk…", "newPassword": "battery staple" }
+   *
+   * 200
+   * { "tokens": { "accessToken": "eyJ…", … }, "user": { "userId": "usr_ana", … } }
+   * ```
+   *
+   * Errors: `STEP_EXPIRED`, `WEAK_PASSWORD`, `SECOND_FACTOR_REQUIRED` (the password has been changed, but signing in
+   * requires 2FA).
    *
    * @generated from rpc parley.client.v1.SignInService.ResetPassword
    */
@@ -612,7 +674,18 @@ export const SignInService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
-   * Returns the sign-in methods of the caller's account.
+   * Returns your account's sign-in methods.
+   *
+   * ```http
+   * GET /v1/auth/own
+   *
+   * 200
+   * {
+   *   "email": "ana@example.org", "hasPassword": true,
+   *   "factors": [{ "factorId": "5a0c…", "kind": "totp", "name": "Phone", "createTimeMs": 1797948135258 }],
+   *   "recoveryCodesLeft": 10
+   * }
+   * ```
    *
    * @generated from rpc parley.client.v1.SignInService.GetOwn
    */
@@ -622,8 +695,20 @@ export const SignInService: GenService<{
     output: typeof OwnSignInSchema;
   },
   /**
-   * Sends a verification code to the address. The address is added to the account once it is confirmed with
-   * ConfirmEmail.
+   * Sends a verification code to an email address. Call `SignIn.ConfirmEmail` to add the address to your account. An
+   * empty `email` removes the current address. Pass your current `password`; if the account has none, you must have
+   * signed in within the last 15 minutes.
+   *
+   * ```http
+   * PUT /v1/auth/email
+   * { "email": "ana@example.org", "password": "correct horse" }
+   *
+   * 200
+   * { "ticket": "Zt5nm…" }
+   * ```
+   *
+   * Errors: `LOGIN_FAILED`, `STEP_UP_REQUIRED`, `BAD_FIELD`, `FEATURE_DISABLED` (email is not configured),
+   * `RATE_LIMITED`.
    *
    * @generated from rpc parley.client.v1.SignInService.SetEmail
    */
@@ -633,6 +718,18 @@ export const SignInService: GenService<{
     output: typeof SetEmailResponseSchema;
   },
   /**
+   * Confirms an email address with the verification code.
+   *
+   * ```http
+   * POST /v1/auth/email:confirm
+   * { "ticket": "Zt5nm…", "code": "042917" }
+   *
+   * 200
+   * {}
+   * ```
+   *
+   * Errors: `CODE_WRONG`, `STEP_EXPIRED`.
+   *
    * @generated from rpc parley.client.v1.SignInService.ConfirmEmail
    */
   confirmEmail: {
@@ -641,7 +738,18 @@ export const SignInService: GenService<{
     output: typeof ConfirmEmailResponseSchema;
   },
   /**
-   * Starts 2FA setup, and returns the data that an authenticator app or a passkey needs.
+   * Starts setting up a two-factor authentication (2FA) method. For `totp`, enter `secret` in an authenticator app or
+   * scan `uri` as a QR code. For `passkey`, pass `options` to the browser.
+   *
+   * ```http
+   * POST /v1/auth/factors
+   * { "kind": "totp", "password": "correct horse" }
+   *
+   * 200
+   * { "ticket": "qK81s…", "secret": "JBSWY3DPEHPK3PXP", "uri": "otpauth://totp/…" }
+   * ```
+   *
+   * Errors: `LOGIN_FAILED`, `QUOTA_EXCEEDED` (the account already has ten methods).
    *
    * @generated from rpc parley.client.v1.SignInService.BeginFactor
    */
@@ -651,7 +759,18 @@ export const SignInService: GenService<{
     output: typeof BeginFactorResponseSchema;
   },
   /**
-   * Adds the 2FA method, using the code from the app or the passkey response.
+   * Finishes setting up a 2FA method. Send the authenticator app's first `code`, or the browser's response as
+   * `passkey`. Adding the first method returns ten single-use recovery codes.
+   *
+   * ```http
+   * POST /v1/auth/factors:add
+   * { "ticket": "qK81s…", "code": "042917", "name": "Phone" }
+   *
+   * 200
+   * { "recoveryCodes": ["k7m2p-x9qrs", "…"] }
+   * ```
+   *
+   * Errors: `CODE_WRONG`, `STEP_EXPIRED`.
    *
    * @generated from rpc parley.client.v1.SignInService.AddFactor
    */
@@ -661,6 +780,16 @@ export const SignInService: GenService<{
     output: typeof RecoveryCodesSchema;
   },
   /**
+   * Removes a 2FA method. Removing the last method also deletes the recovery codes.
+   *
+   * ```http
+   * POST /v1/auth/factors:remove
+   * { "factorId": "5a0c…", "password": "correct horse" }
+   *
+   * 200
+   * {}
+   * ```
+   *
    * @generated from rpc parley.client.v1.SignInService.RemoveFactor
    */
   removeFactor: {
@@ -669,7 +798,15 @@ export const SignInService: GenService<{
     output: typeof RemoveFactorResponseSchema;
   },
   /**
-   * Replaces all previous recovery codes.
+   * Replaces all your recovery codes with new ones.
+   *
+   * ```http
+   * POST /v1/auth/recovery-codes
+   * { "password": "correct horse" }
+   *
+   * 200
+   * { "recoveryCodes": ["k7m2p-x9qrs", "…"] }
+   * ```
    *
    * @generated from rpc parley.client.v1.SignInService.RenewRecoveryCodes
    */

@@ -249,10 +249,40 @@ export const HoleSchema: GenMessage<Hole> = /*@__PURE__*/
   messageDesc(file_parley_client_v1_sync, 5);
 
 /**
+ * Catching up on changes after a device has been offline.
+ *
  * @generated from service parley.client.v1.SyncService
  */
 export const SyncService: GenService<{
   /**
+   * Lists your conversations, most recently changed first. Request pages until `nextPageToken` is absent, and then save
+   * `syncToken`. With `messages=5`, each of the first five conversations includes its five newest messages in `recent`.
+   *
+   * ```http
+   * GET /v1/conversations?pageSize=50
+   *
+   * 200
+   * {
+   *   "conversations": [{ "conversationId": "cnv_talk", "kind": "direct", "head": 3, … }],
+   *   "syncToken": "AQaC…", "total": 1
+   * }
+   * ```
+   *
+   * Pass the token as `since` to get only the conversations that have changed. `removed` lists those that you have
+   * left:
+   *
+   * ```http
+   * GET /v1/conversations?since=AQaC…
+   *
+   * 200
+   * {
+   *   "conversations": [{ "conversationId": "cnv_talk", "kind": "direct", "head": 4, … }],
+   *   "syncToken": "AQaC…", "total": 1
+   * }
+   * ```
+   *
+   * Errors: `BAD_CURSOR` (the sync token is too old; call again without `since`), `BAD_PAGE_TOKEN`.
+   *
    * @generated from rpc parley.client.v1.SyncService.ListConversations
    */
   listConversations: {
@@ -261,6 +291,61 @@ export const SyncService: GenService<{
     output: typeof ListConversationsResponseSchema;
   },
   /**
+   * Returns the changes in a conversation after a cursor. Without a cursor, it starts at the first message that you can
+   * read. `limit` is the number of newest messages to return (default 50). Later pages contain only additional
+   * `changed` messages. For groups, the response also includes `members` and the receipt `counts` of your own messages.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk:sync
+   * { "cursor": { "epoch": 1797947910, "sequence": 1 } }
+   *
+   * 200
+   * {
+   *   "changed": [
+   *     {
+   *       "sequence": 1, "timeMs": 1797948135903, "senderUserId": "usr_ana", "senderDeviceId": "dev_ana",
+   *       "clientMessageId": "86684d63-…", "content": { "message": { "text": { "body": "Hello, Bob" } } },
+   *       "editTimeMs": 1797948135967, "editCount": 1, "changeSequence": 3, "messageId": "msg_…"
+   *     }
+   *   ],
+   *   "messages": [
+   *     {
+   *       "sequence": 2, "timeMs": 1797948135932, "senderUserId": "usr_bob", "senderDeviceId": "dev_bob",
+   *       "clientMessageId": "01a29e0f-…",
+   *       "content": {
+   *         "message": {
+   *           "text": {
+   *             "body": "Hi Ana, see notes",
+   *             "entities": [{ "type": "mention", "offset": 3, "length": 3, "userId": "usr_ana" }]
+   *           },
+   *           "replyTo": 1
+   *         }
+   *       },
+   *       "changeSequence": 2, "messageId": "msg_…"
+   *     }
+   *   ],
+   *   "conversation": { "conversationId": "cnv_talk", "kind": "direct", "head": 3, … },
+   *   "receipts": [{ "userId": "usr_ana", "deliveredTimeMs": 1797948135903, "readTimeMs": 1797948135903 }],
+   *   "cursor": { "epoch": 1797947910, "sequence": 3 }
+   * }
+   * ```
+   *
+   * The call fails if the cursor is older than the retained history or belongs to another epoch. Call again without a
+   * cursor. The response then starts at the row given in `metadata.first`.
+   *
+   * ```http
+   * POST /v1/conversations/cnv_talk:sync
+   * { "cursor": { "epoch": 7, "sequence": 1 } }
+   *
+   * 400
+   * {
+   *   "code": "out_of_range", "reason": "CURSOR_TRUNCATED",
+   *   "message": "…", "requestId": "req_…",
+   *   "metadata": { "epoch": "1797947910", "first": "1" },
+   *   "details": [{ "type": "parley.v1.ErrorInfo", "value": "CgxM…" }]
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.SyncService.SyncConversation
    */
   syncConversation: {

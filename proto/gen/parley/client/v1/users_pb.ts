@@ -393,7 +393,7 @@ export type DeleteMeRequest = Message<"parley.client.v1.DeleteMeRequest"> & {
   password: string;
 
   /**
-   * What to do with messages that other users have received: `keep` or `delete`.
+   * Whether to `keep` or `delete` the messages that other users have received.
    *
    * @generated from field: string messages = 2;
    */
@@ -765,10 +765,40 @@ export const TestPushResponseSchema: GenMessage<TestPushResponse> = /*@__PURE__*
   messageDesc(file_parley_client_v1_users, 29);
 
 /**
+ * Sign-up, password sign-in, tokens and sessions.
+ *
  * @generated from service parley.client.v1.AuthService
  */
 export const AuthService: GenService<{
   /**
+   * Creates an account and signs in. `displayName`, `device` and `inviteCode` are optional. Repeating the call with the
+   * same password signs in to the existing account.
+   *
+   * ```http
+   * POST /v1/auth/signup
+   * {
+   *   "username": "ana", "password": "correct horse", "displayName": "Ana Ruiz",
+   *   "device": { "name": "Laptop", "platform": "linux" }
+   * }
+   *
+   * 201
+   * {
+   *   "tokens": {
+   *     "accessToken": "eyJ…", "refreshToken": "prt_…", "expiresInMs": 600000, "userId": "usr_ana",
+   *     "deviceId": "dev_ana", "sessionId": "ses_ana"
+   *   },
+   *   "user": {
+   *     "userId": "usr_ana", "kind": "person", "username": "ana", "displayName": "Ana Ruiz",
+   *     "privacy": { "reads": "all", "lastSeen": "all" }, "createTimeMs": 1797948135258,
+   *     "updateTimeMs": 1797948135258, "etag": "v1"
+   *   }
+   * }
+   * ```
+   *
+   * Errors: `USERNAME_TAKEN`, `WEAK_PASSWORD`, `SIGNUP_CLOSED` (with `metadata.field: inviteCode` if a sign-up code is
+   * needed), `NOT_ADMITTED` (the server requires an `email` in an allowed domain), `EMAIL_CODE_REQUIRED` (call
+   * `SignIn.Continue` next).
+   *
    * @generated from rpc parley.client.v1.AuthService.SignUp
    */
   signUp: {
@@ -777,6 +807,25 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
+   * Signs in. If you omit `device.deviceId`, the server creates a new device.
+   *
+   * ```http
+   * POST /v1/auth/login
+   * { "username": "bob", "password": "correct horse", "device": { "deviceId": "dev_bob" } }
+   *
+   * 200
+   * {
+   *   "tokens": {
+   *     "accessToken": "eyJ…", "refreshToken": "prt_…", "expiresInMs": 600000, "userId": "usr_bob",
+   *     "deviceId": "dev_bob", "sessionId": "ses_bob2"
+   *   },
+   *   "user": { "userId": "usr_bob", "username": "bob", "displayName": "bob", … }
+   * }
+   * ```
+   *
+   * Errors: `LOGIN_FAILED`, `ACCOUNT_SUSPENDED`, `RATE_LIMITED` (after ten failures), `SECOND_FACTOR_REQUIRED` (call
+   * `SignIn.Continue` next).
+   *
    * @generated from rpc parley.client.v1.AuthService.LogIn
    */
   logIn: {
@@ -785,7 +834,28 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
-   * Creates a guest for a user who has a group invitation code but no account.
+   * Joins a group as a guest, without an account, using the code of an
+   * [invitation](docs/reference/api.md#conversationscreateinvite). A guest can read and write only in that group; other
+   * calls fail with `SCOPE_REQUIRED`. `requestId` must be a secret UUID, because repeating the call returns the same
+   * guest until that guest is signed out (`SESSION_REVOKED`). A guest's access ends when the guest is removed or the
+   * invitation is revoked.
+   *
+   * ```http
+   * POST /v1/auth/guest
+   * { "inviteCode": "1sbq…", "displayName": "Dora", "requestId": "1b4e28ba-…" }
+   *
+   * 201
+   * {
+   *   "tokens": {
+   *     "accessToken": "eyJ…", "refreshToken": "prt_…", "expiresInMs": 600000, "userId": "usr_dora",
+   *     "deviceId": "dev_dora", "sessionId": "ses_dora"
+   *   },
+   *   "user": { "userId": "usr_dora", "kind": "guest", "displayName": "Dora", … }
+   * }
+   * ```
+   *
+   * Errors: `INVITE_UNKNOWN`, `INVITE_EXPIRED`, `CONVERSATION_CLOSED`, `GROUP_FULL`, `NOT_A_MEMBER` (the guest was
+   * removed).
    *
    * @generated from rpc parley.client.v1.AuthService.CreateGuest
    */
@@ -795,6 +865,24 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
+   * Exchanges a refresh token for new tokens ([how to refresh safely](docs/build/protocol.md#refreshing-tokens)).
+   *
+   * ```http
+   * POST /v1/auth/refresh
+   * { "refreshToken": "prt_…" }
+   *
+   * 200
+   * {
+   *   "tokens": {
+   *     "accessToken": "eyJ…", "refreshToken": "prt_…", "expiresInMs": 600000, "userId": "usr_ana",
+   *     "deviceId": "dev_ana", "sessionId": "ses_ana"
+   *   },
+   *   "user": { "userId": "usr_ana", "username": "ana", "displayName": "Ana Ruiz", … }
+   * }
+   * ```
+   *
+   * Errors: `REFRESH_REUSED`, `TOKEN_EXPIRED`, `SESSION_REVOKED`.
+   *
    * @generated from rpc parley.client.v1.AuthService.Refresh
    */
   refresh: {
@@ -803,6 +891,22 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
+   * Changes your password, revokes all your other sessions and returns new tokens. The call is safe to retry.
+   *
+   * ```http
+   * POST /v1/auth/password
+   * { "oldPassword": "correct horse", "newPassword": "battery staple" }
+   *
+   * 200
+   * {
+   *   "tokens": {
+   *     "accessToken": "eyJ…", "refreshToken": "prt_…", "expiresInMs": 600000, "userId": "usr_ana",
+   *     "deviceId": "dev_ana", "sessionId": "ses_ana"
+   *   },
+   *   "user": { "userId": "usr_ana", "username": "ana", "displayName": "Ana Ruiz", … }
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.AuthService.ChangePassword
    */
   changePassword: {
@@ -811,6 +915,26 @@ export const AuthService: GenService<{
     output: typeof AuthResponseSchema;
   },
   /**
+   * Lists your active sessions.
+   *
+   * ```http
+   * GET /v1/auth/sessions
+   *
+   * 200
+   * {
+   *   "sessions": [
+   *     {
+   *       "sessionId": "ses_bob2", "deviceId": "dev_bob", "createTimeMs": 1797948135712,
+   *       "lastSeenTimeMs": 1797948135712
+   *     },
+   *     {
+   *       "sessionId": "ses_bob", "deviceId": "dev_bob", "current": true, "createTimeMs": 1797948135415,
+   *       "lastSeenTimeMs": 1797948135415
+   *     }
+   *   ]
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.AuthService.ListSessions
    */
   listSessions: {
@@ -819,6 +943,14 @@ export const AuthService: GenService<{
     output: typeof ListSessionsResponseSchema;
   },
   /**
+   * Revokes one of your sessions. Pass a session ID or `current`.
+   *
+   * ```http
+   * DELETE /v1/auth/sessions/current
+   *
+   * 204
+   * ```
+   *
    * @generated from rpc parley.client.v1.AuthService.RevokeSession
    */
   revokeSession: {
@@ -830,10 +962,26 @@ export const AuthService: GenService<{
   serviceDesc(file_parley_client_v1_users, 0);
 
 /**
+ * User profiles, contacts and blocking.
+ *
  * @generated from service parley.client.v1.UsersService
  */
 export const UsersService: GenService<{
   /**
+   * Returns a user by ID, or your own account for `me`. `privacy` is returned only for your own account, and
+   * `lastSeenTimeMs` only if the user allows it.
+   *
+   * ```http
+   * GET /v1/users/me
+   *
+   * 200
+   * {
+   *   "userId": "usr_ana", "kind": "person", "username": "ana", "displayName": "Ana Ruiz",
+   *   "privacy": { "reads": "all", "lastSeen": "all" }, "createTimeMs": 1797948135258,
+   *   "updateTimeMs": 1797948135258, "etag": "v1"
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.UsersService.Get
    */
   get: {
@@ -842,6 +990,18 @@ export const UsersService: GenService<{
     output: typeof UserSchema;
   },
   /**
+   * Returns up to 50 matching users. A user matches if each word of `query` is a prefix of a word in their name,
+   * ignoring case and accents, or if the whole query is a prefix of their username. An empty query lists all users if
+   * the server has at most 50. To fetch up to 200 users by ID, pass `ids` instead:
+   * `GET /v1/users?ids=usr_ana&ids=usr_bob`.
+   *
+   * ```http
+   * GET /v1/users?query=bob
+   *
+   * 200
+   * { "users": [{ "userId": "usr_bob", "username": "bob", "displayName": "bob", … }] }
+   * ```
+   *
    * @generated from rpc parley.client.v1.UsersService.Search
    */
   search: {
@@ -850,6 +1010,21 @@ export const UsersService: GenService<{
     output: typeof SearchUsersResponseSchema;
   },
   /**
+   * Updates your `username`, `displayName`, `statusText`, `pictureUrl` or `privacy`. In `privacy`, `reads` is `all` or
+   * `none`, and `lastSeen` is `all`, `contacts` or `none`.
+   *
+   * ```http
+   * PATCH /v1/users/me
+   * If-Match: "v1"
+   * { "statusText": "On the boat", "privacy": { "reads": "all" } }
+   *
+   * 200
+   * { "userId": "usr_ana", "username": "ana", "displayName": "Ana Ruiz", … }
+   * ```
+   *
+   * Errors: `USERNAME_TAKEN`, `VERSION_CONFLICT`, `FEATURE_DISABLED` (profile editing is disabled in
+   * `PARLEY_FEATURES_OFF`; you can still change `privacy`).
+   *
    * @generated from rpc parley.client.v1.UsersService.UpdateMe
    */
   updateMe: {
@@ -858,7 +1033,18 @@ export const UsersService: GenService<{
     output: typeof UserSchema;
   },
   /**
-   * Permanently deletes the caller's account. Other users see `Deleted user` in its place.
+   * Permanently [erases your account](docs/administer/retention-and-privacy.md#what-erasure-removes). Other users then
+   * see `Deleted user`, with `kind` set to `deleted`. Set `messages` to `keep` to keep your messages, or to `delete` to
+   * delete them for everyone. If the account has no password, you must have signed in within the last 15 minutes.
+   *
+   * ```http
+   * DELETE /v1/users/me
+   * { "password": "correct horse", "messages": "keep" }
+   *
+   * 204
+   * ```
+   *
+   * Errors: `LOGIN_FAILED`, `STEP_UP_REQUIRED`, `FEATURE_DISABLED` (only the operator can delete accounts).
    *
    * @generated from rpc parley.client.v1.UsersService.DeleteMe
    */
@@ -868,7 +1054,19 @@ export const UsersService: GenService<{
     output: typeof DeleteMeResponseSchema;
   },
   /**
-   * Adds a user as a friend, blocks a user, or undoes either. No one else is notified.
+   * Sets a user's contact state to `friend`, `blocked` or `none`. No other user is notified. Friends can see your
+   * last-seen time if `privacy.lastSeen` is `contacts`. While either of two users
+   * [blocks](docs/build/protocol-sync.md#contacts-and-blocking) the other, they cannot message each other.
+   *
+   * ```http
+   * PUT /v1/contacts/usr_bob
+   * { "state": "blocked" }
+   *
+   * 200
+   * { "userId": "usr_bob", "state": "blocked", "updateTimeMs": 1797948135273 }
+   * ```
+   *
+   * Errors: `USER_UNKNOWN`, `QUOTA_EXCEEDED` (more than 5,000 contacts).
    *
    * @generated from rpc parley.client.v1.UsersService.SetContact
    */
@@ -878,6 +1076,20 @@ export const UsersService: GenService<{
     output: typeof ContactSchema;
   },
   /**
+   * Lists your friends and blocked users, in pages. The last page has a `syncToken`. Pass it as `since` to get only
+   * later changes, in which removed contacts have the state `none`. If `whole` is true, the result is the full list and
+   * replaces your local copy.
+   *
+   * ```http
+   * GET /v1/contacts
+   *
+   * 200
+   * {
+   *   "contacts": [{ "userId": "usr_bob", "state": "blocked", "updateTimeMs": 1797948135273 }],
+   *   "syncToken": "c1797948135290", "whole": true
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.UsersService.ListContacts
    */
   listContacts: {
@@ -895,7 +1107,26 @@ export const UsersService: GenService<{
  */
 export const ReportsService: GenService<{
   /**
-   * Reports a user, or other users' messages with their current content. Only the operator is notified.
+   * Reports a user (`userId`), or up to 10 messages from one user (`conversationId`, `sequences`), to the server's
+   * admins. The report contains the current version of each message. No one else is notified. Repeating a `requestId`
+   * returns the same report.
+   *
+   * ```http
+   * POST /v1/reports
+   * {
+   *   "requestId": "2cb2b9f4-4d8c-4b1e-9d55-0f5a3d9b8a11", "conversationId": "cnv_talk", "sequences": [6],
+   *   "text": "This is spam."
+   * }
+   *
+   * 201
+   * { "reportId": "rpt_…", "createTimeMs": 1797948135273 }
+   * ```
+   *
+   * To report an encrypted message, include its content as the sender signed it:
+   * `"shown": [{ "sequence": 6, "content": "eyJt…", "signature": "4fQx…" }]`. If the message was edited, add the `row`
+   * of the latest edit.
+   *
+   * Errors: `RATE_LIMITED` (more than 10 per hour), `MESSAGE_UNKNOWN`, `TARGET_DELETED`.
    *
    * @generated from rpc parley.client.v1.ReportsService.Create
    */
@@ -908,10 +1139,28 @@ export const ReportsService: GenService<{
   serviceDesc(file_parley_client_v1_users, 2);
 
 /**
+ * Your devices and their push registrations.
+ *
  * @generated from service parley.client.v1.DevicesService
  */
 export const DevicesService: GenService<{
   /**
+   * Lists your devices.
+   *
+   * ```http
+   * GET /v1/devices
+   *
+   * 200
+   * {
+   *   "devices": [
+   *     {
+   *       "deviceId": "dev_ana", "name": "Laptop", "platform": "linux", "createTimeMs": 1797948135273,
+   *       "updateTimeMs": 1797948135273, "etag": "v1"
+   *     }
+   *   ]
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.DevicesService.List
    */
   list: {
@@ -920,6 +1169,20 @@ export const DevicesService: GenService<{
     output: typeof ListDevicesResponseSchema;
   },
   /**
+   * Updates a device's `name`, `platform` or [push registration](docs/administer/push.md#register-a-device) (`push`).
+   * The push `token` is never returned.
+   *
+   * ```http
+   * PATCH /v1/devices/dev_ana
+   * { "name": "Old laptop" }
+   *
+   * 200
+   * {
+   *   "deviceId": "dev_ana", "name": "Old laptop", "platform": "linux", "createTimeMs": 1797948135273,
+   *   "updateTimeMs": 1797948135881, "etag": "v2"
+   * }
+   * ```
+   *
    * @generated from rpc parley.client.v1.DevicesService.Update
    */
   update: {
@@ -928,6 +1191,14 @@ export const DevicesService: GenService<{
     output: typeof DeviceSchema;
   },
   /**
+   * Signs a device out and removes it.
+   *
+   * ```http
+   * DELETE /v1/devices/dev_bob
+   *
+   * 204
+   * ```
+   *
    * @generated from rpc parley.client.v1.DevicesService.Remove
    */
   remove: {
@@ -936,7 +1207,16 @@ export const DevicesService: GenService<{
     output: typeof RemoveDeviceResponseSchema;
   },
   /**
-   * Sends a test notification to the caller's own device and returns the result.
+   * Sends a test notification to one of your devices and returns the push service's response within 15 seconds.
+   *
+   * ```http
+   * POST /v1/devices/dev_ana:test
+   *
+   * 200
+   * { "taken": true, "answer": "webpush: 201" }
+   * ```
+   *
+   * Errors: `DEVICE_UNKNOWN` (also if the device has no `push` registration), `FEATURE_DISABLED`.
    *
    * @generated from rpc parley.client.v1.DevicesService.TestPush
    */

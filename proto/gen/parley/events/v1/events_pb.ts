@@ -268,10 +268,27 @@ export const CommitTopicResponseSchema: GenMessage<CommitTopicResponse> = /*@__P
   messageDesc(file_parley_events_v1_events, 8);
 
 /**
+ * Event streams for your own services.
+ *
  * @generated from service parley.events.v1.TopicsService
  */
 export const TopicsService: GenService<{
   /**
+   * Lists the [event topics](docs/build/webhooks-and-events.md). The call requires a service token with the
+   * `events:read` scope.
+   *
+   * ```http
+   * GET /v1/events
+   *
+   * 200
+   * {
+   *   "topics": [
+   *     "conversation-events", "group-events", "group-member-events", "media-events", "message-events",
+   *     "notification-events", "user-status-updates"
+   *   ]
+   * }
+   * ```
+   *
    * @generated from rpc parley.events.v1.TopicsService.List
    */
   list: {
@@ -280,7 +297,35 @@ export const TopicsService: GenService<{
     output: typeof ListTopicsResponseSchema;
   },
   /**
-   * Returns the events after the group's last commit.
+   * Returns the events after the last commit of `group`, a consumer group name that you choose.
+   *
+   * | Field | Description |
+   * | --- | --- |
+   * | `waitMs` | How long to wait if there are no events, up to 25,000 ms. |
+   * | `from` | Set to `earliest` to start a new group at the oldest event. By default, it receives only new events. |
+   * | `after` | A `position` from an earlier response. Reading continues after it, whether or not it was committed. |
+   * | `member` | The consumer's name, if several consumers [share the group](docs/build/webhooks-and-events.md#multiple-consumers). |
+   *
+   * ```http
+   * GET /v1/events/message-events?group=archive&waitMs=20000
+   *
+   * 200
+   * {
+   *   "events": [
+   *     {
+   *       "eventId": "evt_1", "topic": "message-events", "type": "message_sent", "key": "cnv_crew",
+   *       "timeMs": 1797948135881,
+   *       "data": {
+   *         "conversationId": "cnv_crew", "sequence": "7", "messageId": "msg_7", "senderUserId": "usr_ana",
+   *         "content": "land in sight"
+   *       }
+   *     }
+   *   ],
+   *   "position": "W1swLDEsNDJd…"
+   * }
+   * ```
+   *
+   * Errors: `TOPIC_UNKNOWN`, `SCOPE_REQUIRED`.
    *
    * @generated from rpc parley.events.v1.TopicsService.Read
    */
@@ -300,7 +345,14 @@ export const TopicsService: GenService<{
     output: typeof SubscribeTopicResponseSchema;
   },
   /**
-   * Marks all events up to the given position as processed.
+   * Marks all events up to `position` as processed, so that they are not delivered again.
+   *
+   * ```http
+   * POST /v1/events/message-events:commit
+   * { "group": "archive", "position": "W1swLDEsNDJd…" }
+   *
+   * 204
+   * ```
    *
    * @generated from rpc parley.events.v1.TopicsService.Commit
    */
