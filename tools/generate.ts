@@ -9,6 +9,7 @@ import { getOption } from '@bufbuild/protobuf';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
 import { configDocument } from '../server/config-document.ts';
 import { apiTextsModule } from './api-texts.ts';
+import { cliDocument } from './references/cli.ts';
 import { metricsDocument } from './references/metrics.ts';
 import { readProtoComments } from './references/proto-comments.ts';
 
@@ -90,6 +91,7 @@ async function main(): Promise<void> {
   // Imported here because buf has only just generated the descriptors.
   const { file_parley_v1_errors } = await import('../proto/gen/parley/v1/errors_pb.ts');
   const { apiDocument } = await import('./references/api.ts');
+  const { createProgram } = await import('../cli/program.ts');
   const comments = readProtoComments();
   const rules = getOption(file_parley_v1_errors, reasons);
   const outputs = new Map([
@@ -108,6 +110,7 @@ async function main(): Promise<void> {
     ['docs/reference/errors.md', errorsDocument(rules)],
     ['docs/reference/configuration.md', configDocument()],
     ['docs/reference/api.md', apiDocument(comments)],
+    ['docs/reference/cli.md', cliDocument(createProgram())],
     ['docs/reference/metrics.md', metricsDocument()],
     ['gateways/rest/api-texts.ts', apiTextsModule(API_TEXTS_HEADER, comments)],
   ]);

@@ -33,7 +33,7 @@ export function toSentence(help: string): string {
     .replaceAll(/\s+/g, ' ')
     .trim()
     .replaceAll(/`[^`]*`|[<*]/g, (match) => (match.length === 1 ? `\\${match}` : match));
-  // A first word that is followed by a colon or a comma is a literal value, as in "chat: all permissions".
-  const capitalized = text.replace(/^[a-z](?=[a-z-]*( |$))/, (letter) => letter.toUpperCase());
+  // A first word that is followed by a colon is a literal value, as in "chat: all permissions".
+  const capitalized = text.replace(/^[a-z](?=[a-z-]*([ ,]|$))/, (letter) => letter.toUpperCase());
   return capitalized === '' || capitalized.endsWith('.') ? capitalized : `${capitalized}.`;
 }
