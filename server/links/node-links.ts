@@ -1,13 +1,12 @@
 /**
- * Node-to-node communication, on one port with mutual TLS: Links (tls-link.ts), and gRPC for single requests and for
- * nodes running older versions. A connecting node identifies its cluster, itself, and the purpose of the Link. Nodes
- * from another cluster and removed nodes are rejected with a reason.
+ * Node-to-node communication, on one port with mutual TLS: Links (tls-link.ts), and gRPC for single requests. A
+ * connecting node identifies its cluster, itself, and the purpose of the Link. Nodes from another cluster and removed
+ * nodes are rejected with a reason.
  */
 import { X509Certificate } from 'node:crypto';
 import { connect, createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import {
   Client,
-  Metadata,
   Server,
   ServerCredentials,
   credentials,
@@ -24,7 +23,6 @@ import { addMethods, callMethod, isUnknownMethod, type AnswerCall } from '../adm
 import { NODE_METHODS } from '../admin/node-methods.ts';
 import { JOIN_PROTOCOL, answerJoin } from '../join/join-call.ts';
 import type { RelayLink } from './credit-window.ts';
-import { GRPC_LINK_OPTIONS, dialLink, serveLinks } from './grpc-link.ts';
 import { KnownRuns, runAsGreeting, runIn, type Run } from './known-runs.ts';
 import { hostIn, portIn } from './node-address.ts';
 import { authorityOf, distrustIn, namelessness } from './node-trust.ts';
@@ -74,7 +72,17 @@ const INTRODUCE_MS = 2000;
 const ASK_MS = 5000;
 /** The other node may wait for external services to time out. */
 const CHECK_SERVICES_MS = 25_000;
-const PROTOCOLS = [LINK_PROTOCOL, 'h2'];
+const MESSAGE_BYTES_MAX = 32 * 1024 * 1024;
+const GRPC_OPTIONS = {
+  'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
+  'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
+  // A machine that loses power does not close its connections. Pings detect this within two seconds.
+  'grpc.keepalive_time_ms': 1000,
+  'grpc.keepalive_timeout_ms': 1000,
+  'grpc.keepalive_permit_without_calls': 1,
+  // The name in the certificates. TLS does not allow IP addresses as server names.
+  'grpc.ssl_target_name_override': 'parley-node',
+};
 /** Links established with previous certificates are reconnected one by one within this time. */
 const RENEW_MS = 60_000;
 /** The maximum number of untrusted peers logged per minute. */
@@ -103,12 +111,10 @@ const INTRODUCTIONS: ServiceDefinition = {
 
 export class NodeLinks {
   readonly #options: NodeLinksOptions;
-  readonly #server = new Server(GRPC_LINK_OPTIONS);
+  readonly #server = new Server(GRPC_OPTIONS);
   #certificates: Pems;
   #credentials: ChannelCredentials;
   #clusterId = '';
-  /** Nodes that were running an older version when they were last dialed. */
-  readonly #older = new Set<number>();
   #listener: TlsServer | undefined;
   readonly #sockets = new Set<TLSSocket>();
   /** Connections from new machines that are asking to join. */
@@ -134,7 +140,6 @@ export class NodeLinks {
     this.#runs = new KnownRuns(options.dataDir, new Set(options.addresses.keys()));
     this.#certificates = options.certificates;
     this.#credentials = this.#credentialsOf(options.certificates);
-    serveLinks(this.#server, (link, metadata) => this.#accept(link, greetingOf(metadata)));
     this.#server.addService(INTRODUCTIONS, {
       Introduce: (_: unknown, answer: sendUnaryData<Buffer>) =>
         answer(null, Buffer.from(JSON.stringify(options.introduction()))),
@@ -153,7 +158,7 @@ export class NodeLinks {
         ...this.#certificates,
         requestCert: true,
         rejectUnauthorized: false,
-        ALPNProtocols: [...PROTOCOLS, JOIN_PROTOCOL],
+        ALPNProtocols: [LINK_PROTOCOL, 'h2', JOIN_PROTOCOL],
       },
       (socket) => {
         if (socket.alpnProtocol === JOIN_PROTOCOL) return this.#letIn(socket);
@@ -273,7 +278,7 @@ export class NodeLinks {
   /** Returns undefined if no node responds at that address. */
   introductionOf(node: number): Promise<Introduction | undefined> {
     const { addresses } = this.#options;
-    const client = new Client(addresses.get(node) ?? '', this.#credentials, GRPC_LINK_OPTIONS);
+    const client = new Client(addresses.get(node) ?? '', this.#credentials, GRPC_OPTIONS);
     return new Promise((done) => {
       const settle = (error: ServiceError | null, answer?: Buffer): void => {
         client.close();
@@ -289,7 +294,7 @@ export class NodeLinks {
   /** Forwards an operator request to another node. Rejects with that node's error, or with the error that prevented the call. */
   async ask(node: number, method: DescMethod, request: Uint8Array): Promise<Uint8Array> {
     const address = this.#options.addresses.get(node) ?? '';
-    const client = new Client(address, this.#credentials, GRPC_LINK_OPTIONS);
+    const client = new Client(address, this.#credentials, GRPC_OPTIONS);
     const silence = (error: ServiceError | null): ParleyError =>
       new ParleyError('SHARD_UNAVAILABLE', silenceOf(error, address), {}, { cause: error });
     try {
@@ -306,20 +311,18 @@ export class NodeLinks {
     if (address === undefined)
       throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES names no node ${to}`);
     const greeting = { cluster: this.#clusterId, node: String(node), lane, ...runAsGreeting(run) };
-    // Check again after each disconnect, because the other node may have been upgraded.
-    if (this.#older.delete(to)) return dialLink(address, this.#credentials, metadataOf(greeting));
     const socket = connect({
       ...this.#certificates,
       host: hostIn(address),
       port: portIn(address),
-      ALPNProtocols: PROTOCOLS,
+      ALPNProtocols: [LINK_PROTOCOL],
       checkServerIdentity: (_, { raw }) => this.#identityFault(raw, this.#hosts(to)),
     });
     socket.once('error', ({ message }) => {
       const distrust = distrustIn(message);
       if (distrust !== undefined) this.#distrusted(`node ${to}`, distrust);
     });
-    const link = dialTlsLink(socket, greeting, () => this.#older.add(to));
+    const link = dialTlsLink(socket, greeting);
     this.#keep(link, socket);
     return link;
   }
@@ -330,17 +333,16 @@ export class NodeLinks {
   }
 
   /** `socket` is the connection dedicated to this Link. */
-  #accept(link: RelayLink, greeting: Greeting, socket?: TLSSocket): void {
+  #accept(link: RelayLink, greeting: Greeting, socket: TLSSocket): void {
     const { node = '', lane = '' } = greeting;
     const from = Number(node);
     const isKnown = isLane(lane) && Number.isInteger(from);
     const refusal = isKnown ? this.#refusal(from, greeting) : 'it is of another version';
     if (refusal === undefined && isLane(lane)) {
       this.refusals.delete(from);
-      if (socket !== undefined) this.#keep(link, socket);
+      this.#keep(link, socket);
       const run = runIn(greeting);
-      if (run !== undefined && socket?.closed === false)
-        socket.once('close', this.#runs.opened(from, run));
+      if (run !== undefined && !socket.closed) socket.once('close', this.#runs.opened(from, run));
       this.#options.accept(link, lane, from);
       return;
     }
@@ -379,20 +381,6 @@ function refusalOf(why: string): ParleyError {
 
 function isLane(text: string): text is NodeLane {
   return LANE.test(text);
-}
-
-/** Converts the greeting to gRPC metadata. */
-function metadataOf(greeting: Greeting): Metadata {
-  const metadata = new Metadata();
-  for (const [name, value] of Object.entries(greeting)) metadata.set(`parley-${name}`, value);
-  return metadata;
-}
-
-function greetingOf(metadata: Metadata): Greeting {
-  const said = Object.entries(metadata.getMap());
-  return Object.fromEntries(
-    said.map(([name, value]) => [name.replace('parley-', ''), String(value)]),
-  );
 }
 
 function silenceOf(error: ServiceError | null, address: string): string {

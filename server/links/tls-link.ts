@@ -21,7 +21,7 @@ const PING: Buffer = Buffer.from(Uint32Array.of(0, 0, 0).buffer);
 const GREETING = 5;
 const CONTROL_BYTES = 12;
 
-/** The ALPN name of this protocol. A node running an older version negotiates a different one. */
+/** The ALPN name of this protocol. */
 export const LINK_PROTOCOL = 'parley-link/1';
 
 /** The first frame sent by the node that opens a Link. It states the Link's purpose in JSON. */
@@ -29,19 +29,11 @@ export type Greeting = Readonly<Record<string, string>>;
 
 type Arrived = (slab: Slab, bytes: number) => void;
 
-/**
- * `socket` must be connecting and offer LINK_PROTOCOL. If the other node does not support such Links, `isOlder` is
- * called and this Link closes.
- */
-export function dialTlsLink(socket: TLSSocket, greeting: Greeting, isOlder: () => void): RelayLink {
+/** `socket` must be connecting and offer only LINK_PROTOCOL. */
+export function dialTlsLink(socket: TLSSocket, greeting: Greeting): RelayLink {
   const carrier = new TlsCarrier(socket, (cause) => link.broken(cause));
   carrier.write(Buffer.concat([controlOf(GREETING), Buffer.from(JSON.stringify(greeting))]));
   const link = new FramedLink(carrier);
-  socket.once('secureConnect', () => {
-    if (socket.alpnProtocol === LINK_PROTOCOL) return;
-    isOlder();
-    link.close(new ParleyError('PROTOCOL_UNSUPPORTED', 'the other node is of an older version'));
-  });
   return link;
 }
 
