@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, readFileSync, statSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { ParleyError } from '../core/errors.ts';
+import { codeOf, ParleyError } from '../core/errors.ts';
 import { costsIn, shippedCostsFile } from './capacity/costs.ts';
 import { fitCosts } from './capacity/fit.ts';
 import { SIZES, USED_SHARE_MAX, USUAL_HABITS, type Habits } from './capacity/habits.ts';
@@ -303,7 +303,7 @@ function textOf(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause);
+    const code = codeOf(cause) ?? String(cause);
     throw new ParleyError('BAD_FIELD', `cannot read ${file} (${code})`, {}, { cause });
   }
 }

@@ -60,3 +60,13 @@ export function toParleyError(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;
   return new ParleyError('INVARIANT', 'the server found a fault in itself', {}, { cause: thrown });
 }
+
+/** Returns the message of any thrown value. */
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
+}
+
+/** Returns the code of a system or library error, such as `ENOENT` or an SQLSTATE. */
+export function codeOf(thrown: unknown): string | undefined {
+  return thrown instanceof Error && 'code' in thrown ? String(thrown.code) : undefined;
+}

@@ -5,7 +5,7 @@
  */
 import { resolve } from 'node:path';
 import { Command } from 'commander';
-import { ParleyError } from '../core/errors.ts';
+import { codeOf, ParleyError } from '../core/errors.ts';
 import type { ConfigEntry } from './config-entry.ts';
 import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
 import { Secret } from './secret.ts';
@@ -160,7 +160,7 @@ function fromEnvironment(
       text: sources.readText(resolve(sources.workingDir, file)).trim(),
     };
   } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
+    const code = codeOf(cause) ?? 'error';
     problems.push(`${env}_FILE: cannot read ${file} (${code})`);
     return undefined;
   }

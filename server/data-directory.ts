@@ -18,7 +18,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { ParleyError } from '../core/errors.ts';
+import { codeOf, ParleyError } from '../core/errors.ts';
 import { isWithoutHardLinks } from '../storage-engine/first-file.ts';
 import { processState } from './process-state.ts';
 
@@ -70,7 +70,8 @@ export function takeDataDirectory(
   try {
     mkdirSync(path, { recursive: true, mode: 0o700 });
   } catch (error) {
-    const why = codeOf(error) === 'EEXIST' ? 'a file has that name' : codeOf(error);
+    const why =
+      codeOf(error) === 'EEXIST' ? 'a file has that name' : (codeOf(error) ?? String(error));
     throw refused(
       `the data directory ${path} cannot be made (${why}); choose another with PARLEY_DATA_DIR`,
       error,
@@ -113,7 +114,7 @@ function lockFor(claim: Claim): void {
     writeFileSync(mine, JSON.stringify(me));
   } catch (error) {
     throw refused(
-      `the data directory ${path} cannot be written to (${codeOf(error)}); check its owner and the free space`,
+      `the data directory ${path} cannot be written to (${codeOf(error) ?? String(error)}); check its owner and the free space`,
       error,
     );
   }
@@ -133,7 +134,10 @@ function link(mine: string, claim: Claim): void {
       return;
     } catch (error) {
       if (codeOf(error) !== 'EEXIST')
-        throw refused(`the data directory ${path} cannot be locked (${codeOf(error)})`, error);
+        throw refused(
+          `the data directory ${path} cannot be locked (${codeOf(error) ?? String(error)})`,
+          error,
+        );
     }
     const judged = writtenTextOf(lock);
     const owner = ownerIn(judged);
@@ -284,8 +288,4 @@ function isMine(path: string, me: Owner): boolean {
 
 function refused(message: string, cause?: unknown): ParleyError {
   return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause });
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : String(error);
 }

@@ -21,7 +21,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import type { Timer } from '../core/clock.ts';
-import { ParleyError } from '../core/errors.ts';
+import { codeOf, ParleyError } from '../core/errors.ts';
 import { clientConfig } from '../services/database/database-target.ts';
 import { accountFor, giveTo, type RunAs } from './postgres-account.ts';
 import { installedBinaries, runnableBinaries } from './postgres-binaries.ts';
@@ -378,7 +378,7 @@ function clientOf(connection: PostgresConnection, database: string): pg.Client {
 /** Wraps an error from creating, chowning or reading files. The file system error code is used as the reason. */
 function refusalOf(clusterDir: string, cause: unknown): ParleyError {
   if (cause instanceof ParleyError) return cause;
-  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
+  const code = codeOf(cause) ?? 'error';
   const advice =
     code === 'ENOSPC' || code === 'EDQUOT'
       ? 'the disk is full: free some space and start again'

@@ -16,6 +16,7 @@ import { execFileSync } from 'node:child_process';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { codeOf } from '../core/errors.ts';
 import { processState } from './process-state.ts';
 
 interface Postmaster {
@@ -129,7 +130,7 @@ export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
   } catch (thrown) {
-    return thrown instanceof Error && 'code' in thrown && thrown.code === 'EPERM';
+    return codeOf(thrown) === 'EPERM';
   }
   return processState(pid)?.isDead !== true;
 }

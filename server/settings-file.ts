@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
-import { ParleyError } from '../core/errors.ts';
+import { codeOf, ParleyError } from '../core/errors.ts';
 import { textOf } from '../services/history/file-text.ts';
 
 export function settingsFileOf(dataDir: string): string {
@@ -18,7 +18,7 @@ export function settingsBeside(dataDir: string): Readonly<Record<string, string 
   try {
     text = textOf(readFileSync(file));
   } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause);
+    const code = codeOf(cause) ?? String(cause);
     if (code === 'ENOENT' || code === 'ENOTDIR') return {};
     throw new ParleyError(
       'BAD_FIELD',

@@ -7,7 +7,7 @@
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ParleyError } from '../core/errors.ts';
+import { codeOf, ParleyError } from '../core/errors.ts';
 import { writeWhole } from './whole-file.ts';
 
 const FILE = 'used.json';
@@ -64,7 +64,7 @@ function isThere(dataDir: string, part: Part): boolean {
     return readdirSync(join(dataDir, part)).some((name) => PARTS[part].test(name));
   } catch (error) {
     // An unreadable part counts as existing. The code that uses it reports the problem.
-    return !(error instanceof Error && 'code' in error && error.code === 'ENOENT');
+    return codeOf(error) !== 'ENOENT';
   }
 }
 

@@ -13,7 +13,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { Random } from '../core/clock.ts';
-import type { ParleyError } from '../core/errors.ts';
+import { codeOf, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import { createFirst } from './first-file.ts';
 import { storageError } from './storage-error.ts';
@@ -90,7 +90,7 @@ function readText(file: string): string | undefined {
     const bytes = fs.readFileSync(file);
     return bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8');
   } catch (thrown) {
-    if (isErrno(thrown, 'ENOENT')) return undefined;
+    if (codeOf(thrown) === 'ENOENT') return undefined;
     throw unreadable(file, thrown);
   }
 }
@@ -109,15 +109,11 @@ function create(file: string, text: string): boolean {
 }
 
 function unreadable(file: string, cause: unknown): ParleyError {
-  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
+  const code = codeOf(cause) ?? 'error';
   return storageError(
     'io',
     `the key file ${file} cannot be read or written (${code}); check the path and its permissions`,
     { file },
     cause,
   );
-}
-
-function isErrno(thrown: unknown, code: string): boolean {
-  return thrown instanceof Error && 'code' in thrown && thrown.code === code;
 }

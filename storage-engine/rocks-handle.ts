@@ -3,7 +3,7 @@
  * calls made before opening or after closing. The first error permanently marks the store as suspect, because the state
  * after a failed write is unknown and must not be served.
  */
-import type { ParleyError } from '../core/errors.ts';
+import { messageOf, type ParleyError } from '../core/errors.ts';
 import { invariant } from '../core/invariant.ts';
 import type { StateEntry, StateHealth } from './contract.ts';
 import { OPEN_HERE, type OpenRocks, type Rocks, type RocksOperation } from './rocks.ts';
@@ -88,7 +88,7 @@ export class RocksHandle {
     try {
       await this.#counted((rocks) => rocks.checkpoint(path));
     } catch (thrown) {
-      const why = thrown instanceof Error ? thrown.message : String(thrown);
+      const why = messageOf(thrown);
       throw storageError(
         'io',
         `what is stored cannot be held still in ${path} (${why}); see that there is space, then try again`,
@@ -167,7 +167,7 @@ export class RocksHandle {
    */
   #foreign(thrown: unknown): ParleyError {
     const file = this.#path;
-    const text = thrown instanceof Error ? thrown.message : String(thrown);
+    const text = messageOf(thrown);
     const words = text.replaceAll(file, '');
     const code = errnoOf(thrown);
     if (code === OPEN_HERE || code === 'ERR_DATABASE_LOCKED') {

@@ -2,6 +2,7 @@
  * The thread that reads a RocksDB database for its owner, through its own handle to the shared database. Long ranges
  * are read in chunks, yielding to other requests in between.
  */
+import { messageOf } from '../core/errors.ts';
 import { EMPTY } from '../core/bytes.ts';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { RocksDatabase, Transaction } from '@harperfast/rocksdb-js';
@@ -78,7 +79,7 @@ function main({ path, options }: ReadThreadOptions): void {
       const found = await read(request);
       port.postMessage({ id, found } satisfies ReadReply, [found]);
     } catch (thrown) {
-      const message = thrown instanceof Error ? thrown.message : String(thrown);
+      const message = messageOf(thrown);
       port.postMessage({ id, failed: { message, code: errnoOf(thrown) } } satisfies ReadReply);
     }
   };

@@ -1,6 +1,7 @@
 /** Compares two directories by content, to check a generator's output against what is committed. */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import { codeOf } from '../core/errors.ts';
 
 interface Difference {
   /** Relative to the directories, with forward slashes. */
@@ -21,7 +22,7 @@ export function readFolder(folder: string): ReadonlyMap<string, string> {
   try {
     walk('');
   } catch (thrown) {
-    if (!(thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT')) throw thrown;
+    if (codeOf(thrown) !== 'ENOENT') throw thrown;
   }
   return found;
 }

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { ParleyError } from '../../core/errors.ts';
+import { codeOf, messageOf, ParleyError } from '../../core/errors.ts';
 import { gauge, type Logger, type Metered, type MetricSample } from '../../core/observe.ts';
 
 export interface CertificateFiles {
@@ -88,7 +88,7 @@ export class TlsCertificate implements Metered {
       this.#faultyLooks++;
       if (this.#faultyLooks === 2)
         this.#log.warn('the TLS certificate cannot be exchanged, the old one stays', {
-          cause: error instanceof Error ? error.message : String(error),
+          cause: messageOf(error),
         });
       return;
     }
@@ -129,7 +129,7 @@ function read({ settings, certFile, keyFile, caFile, faultOf }: CertificateFiles
   try {
     createSecureContext(found);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw refusal(`${certFile} and ${keyFile} are no certificate with its key: ${why}`, cause);
   }
   const fault = faultOf?.(found);
@@ -141,7 +141,7 @@ function text(file: string, setting: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
+    const code = codeOf(cause) ?? 'error';
     throw refusal(`${setting}: ${file} cannot be read (${code})`, cause);
   }
 }

@@ -3,6 +3,7 @@
  * The declarations are local so that the project compiles without the package.
  */
 import { createRequire } from 'node:module';
+import { messageOf } from '../../core/errors.ts';
 
 const PACKAGE = 'uWebSockets.js';
 
@@ -75,7 +76,7 @@ export function loadUws(from: string = import.meta.url): LoadedUws {
     if (!isInstalled && (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND')
       return { library: undefined, isInstalled, whyNot: `${PACKAGE} is not installed` };
     // The message has several lines, and the explanation may be in the last one.
-    const message = error instanceof Error ? error.message : String(error);
+    const message = messageOf(error);
     const [, glibc] = /`(GLIBC_[\d.]+)' not found/.exec(message) ?? [];
     const whyNot =
       glibc === undefined

@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
-import { ParleyError } from '../../core/errors.ts';
+import { codeOf, ParleyError } from '../../core/errors.ts';
 import { SILENT } from '../../core/observe.ts';
 import { refusalOf } from '../../gateways/grpc/grpc-calls.ts';
 import type { OpenAdministration } from '../accounts.ts';
@@ -153,8 +153,7 @@ function refuseNewDirectory(config: Config): void {
   try {
     if (readdirSync(config.dataDir).includes('postgres')) return;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EACCES')
-      throw anothers(config);
+    if (codeOf(error) === 'EACCES') throw anothers(config);
   }
   throw new ParleyError(
     'BAD_FIELD',

@@ -1,6 +1,7 @@
 /** The files included in a backup of a data directory, wherever they are currently stored. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { codeOf } from '../../core/errors.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { segmentEnd } from '../../storage-engine/wal/segment-end.ts';
 import { segmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
@@ -90,6 +91,6 @@ async function fileAt(root: string, path: string): Promise<DataFile | undefined>
 }
 
 function unlessMissing(error: unknown): readonly [] {
-  if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return [];
+  if (codeOf(error) === 'ENOENT') return [];
   throw error;
 }

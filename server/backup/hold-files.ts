@@ -4,6 +4,7 @@
  */
 import { copyFile, link, mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { codeOf } from '../../core/errors.ts';
 import { isWithoutHardLinks } from '../../storage-engine/first-file.ts';
 
 export function isSegment(name: string): boolean {
@@ -26,7 +27,7 @@ export async function holdFiles(
     try {
       await linkOrCopy(join(from, name), join(to, name));
     } catch (error) {
-      const code = error instanceof Error && 'code' in error ? error.code : undefined;
+      const code = codeOf(error);
       if (code === 'EEXIST') return;
       if (code !== 'ENOENT') throw error;
     }

@@ -4,6 +4,7 @@
  * already backed up is not read again.
  */
 import { open } from 'node:fs/promises';
+import { codeOf } from '../../core/errors.ts';
 import { hex } from '../../core/bytes.ts';
 import type { BackupStore } from '../../services/backup/backup-store.ts';
 import { PART_BYTES, type Backup, type BackupFile } from '../../services/backup/contract.ts';
@@ -139,7 +140,7 @@ async function storeFile(
   pace: Pace,
 ): Promise<BackupFile | undefined> {
   const file = await open(from, 'r').catch((error: unknown) => {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return undefined;
     throw error;
   });
   if (file === undefined) return undefined;

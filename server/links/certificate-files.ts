@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { messageOf, ParleyError } from '../../core/errors.ts';
 import { writeWhole } from '../whole-file.ts';
 import { authorityIn, issue, newAuthority, pemOf, type Authority } from './node-certificates.ts';
 import { ANY_NODE, ownFault } from './node-trust.ts';
@@ -29,7 +29,7 @@ export async function authorityAt(folder: string): Promise<Authority> {
   try {
     return await authorityIn({ cert: read('ca.pem'), key: read('ca-key.pem') });
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw new ParleyError('BAD_FIELD', `${folder} holds no authority: ${why}`, {}, { cause });
   }
 }

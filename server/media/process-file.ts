@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { finished } from 'node:stream/promises';
 import { text } from 'node:stream/consumers';
-import { ParleyError } from '../../core/errors.ts';
+import { messageOf, ParleyError } from '../../core/errors.ts';
 import {
   applyPatches,
   findImageLocation,
@@ -154,7 +154,7 @@ async function urlOf(store: FileStore, { file }: ProcessJob): Promise<string> {
 
 report(
   await main().catch((error: unknown): Result => {
-    const cause = error instanceof Error ? error.message : String(error);
+    const cause = messageOf(error);
     // The stores throw a ParleyError or a system call error.
     const isStoreError =
       error instanceof ParleyError || (error instanceof Error && 'syscall' in error);

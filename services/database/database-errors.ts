@@ -1,6 +1,6 @@
 /** Converts errors from PostgreSQL, connection poolers and the client library, and explains their causes. */
 import { diagnoseNetworkError, diagnoseTimeout, type Diagnosis } from '../../core/diagnosis.ts';
-import { ParleyError } from '../../core/errors.ts';
+import { codeOf, ParleyError } from '../../core/errors.ts';
 
 const URL_SETTING = 'PARLEY_POSTGRES_URL';
 const TIMED_OUT = /timeout exceeded when trying to connect|connection timeout|Query read timeout/;
@@ -48,7 +48,7 @@ const POOLER_ERROR: Diagnosis = {
 
 /** Returns the error for any failure except a unique violation. */
 export function toDatabaseError(cause: unknown): ParleyError {
-  const code = codeOf(cause);
+  const code = codeOf(cause) ?? '';
   const tls = tlsRefusal(cause, code);
   if (tls !== undefined)
     return new ParleyError('BACKEND_UNAVAILABLE', tls, {}, { cause, retryAfterMs: 1_000 });
@@ -79,7 +79,7 @@ export function diagnoseDatabaseError(error: unknown): Diagnosis {
   return (
     diagnoseServerError(error) ??
     diagnoseNetworkError(error, `add sslrootcert=<CA file> to ${URL_SETTING}`) ?? {
-      cause: codeOf(error) === '' ? 'the connection was lost' : `error ${codeOf(error)}`,
+      cause: codeOf(error) === undefined ? 'the connection was lost' : `error ${codeOf(error)}`,
       fix: 'read the log of the database server',
     }
   );
@@ -87,7 +87,7 @@ export function diagnoseDatabaseError(error: unknown): Diagnosis {
 
 function diagnoseServerError(error: unknown): Diagnosis | undefined {
   if (!(error instanceof Error)) return undefined;
-  const code = codeOf(error);
+  const code = codeOf(error) ?? '';
   // PgBouncer reports all of its own errors under this code.
   if (code === '08P01')
     return {
@@ -116,10 +116,6 @@ function tlsRefusal(cause: unknown, code: string): string | undefined {
     : undefined;
 }
 
-export function codeOf(cause: unknown): string {
-  return cause instanceof Error && 'code' in cause ? String(cause.code) : '';
-}
-
 /**
  * Transient SQLSTATE classes: 08 connection, 25006 read-only (a standby), 28 and 3D while the database is being set up,
  * 40 conflicts, 53 resources, 55 object in use, 57 operator, 58 system.
@@ -129,7 +125,7 @@ function isPassing(code: string): boolean {
 }
 
 export function isConnectionLoss(cause: unknown): boolean {
-  const code = codeOf(cause);
+  const code = codeOf(cause) ?? '';
   if (/^(ECONN|ENOENT$|EPIPE$|ETIMEDOUT$|EHOSTUNREACH$|ENETUNREACH$|ENOTFOUND$|EAI_)/.test(code))
     return true;
   if (/^57P0[123]$|^25P03$|^08/.test(code)) return true;

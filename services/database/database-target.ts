@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
-import { ParleyError } from '../../core/errors.ts';
+import { codeOf, ParleyError } from '../../core/errors.ts';
 
 /** A URL, or separate connection parameters for the embedded server. The password is never exposed. */
 export type DatabaseTarget =
@@ -118,7 +118,7 @@ function filesOf(parameters: URLSearchParams, setting: string): ConnectionOption
     try {
       return readFileSync(path, 'utf8');
     } catch (cause) {
-      const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'error';
+      const code = codeOf(cause) ?? 'error';
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
         `${path}, which ${name} in ${setting} names, cannot be read (${code})`,

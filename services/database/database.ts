@@ -4,8 +4,8 @@
  * (their outcome is then unknown).
  */
 import pg from 'pg';
-import { ParleyError } from '../../core/errors.ts';
-import { codeOf, isConnectionLoss, toDatabaseError } from './database-errors.ts';
+import { codeOf, ParleyError } from '../../core/errors.ts';
+import { isConnectionLoss, toDatabaseError } from './database-errors.ts';
 import { clientConfig, type DatabaseTarget } from './database-target.ts';
 
 export interface DatabaseOptions {

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ParleyError } from '../../core/errors.ts';
+import { codeOf, ParleyError } from '../../core/errors.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { Database, DatabaseSession } from './database.ts';
 
@@ -89,7 +89,7 @@ async function lock(session: DatabaseSession, deadlineMs: number): Promise<void>
     await session.run('select pg_advisory_xact_lock($1)', [MIGRATION_LOCK]);
   } catch (cause) {
     // lock_not_available
-    if (!(cause instanceof Error && 'code' in cause && cause.code === '55P03')) throw cause;
+    if (codeOf(cause) !== '55P03') throw cause;
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
       `for ${deadlineMs / 1000} s somebody else has been changing the schema of the accounts' database: if another server is starting, wait for it and start again; if none is, end the connection that holds the lock (select pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and granted)`,

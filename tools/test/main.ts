@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { messageOf } from '../../core/errors.ts';
 import { untilCpuIdle } from './idle-cpu.ts';
 import type { Concurrency } from './jobs.ts';
 import { REQUIREMENTS } from './requirements.ts';
@@ -96,7 +97,7 @@ function parseCount(text: string): number {
 }
 
 function printError(error: unknown): void {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
+  process.stderr.write(`${messageOf(error)}\n`);
 }
 
 await program.parseAsync().catch((error: unknown) => {

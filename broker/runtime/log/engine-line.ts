@@ -3,7 +3,7 @@
  * their end-of-log queries, and serves all of them from one feed. Callbacks are never invoked synchronously.
  */
 import type { Clock, Timer, Timers } from '../../../core/clock.ts';
-import { ParleyError } from '../../../core/errors.ts';
+import { messageOf, ParleyError } from '../../../core/errors.ts';
 import type { Logger } from '../../../core/observe.ts';
 import type {
   Durability,
@@ -248,7 +248,7 @@ export class EngineLine {
 
   #failed(cause: unknown): string {
     this.#parts.counts.failures++;
-    return cause instanceof Error ? cause.message : String(cause);
+    return messageOf(cause);
   }
 
   /** An exception must not reach the engine's driver, which would treat it as a connection failure. */

@@ -4,11 +4,11 @@
  * instead, just as it does when no engine is used. The store then restarts with the restored state and reads the
  * remaining records from the engine.
  */
-import { ParleyError } from '../../../core/errors.ts';
+import { messageOf, ParleyError } from '../../../core/errors.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { Snapshot } from './contract.ts';
 import { tailBehind } from './engine-tail.ts';
-import { causeOf, type SnapshotParts } from './snapshot-parts.ts';
+import type { SnapshotParts } from './snapshot-parts.ts';
 import { isDamage, type SnapshotShelf } from './snapshot-shelf.ts';
 
 /** Times are monotonic. */
@@ -85,7 +85,7 @@ export class SnapshotFetcher {
     } catch (error) {
       if (state.health === 'suspect') return fatal(error);
       want.againMs = clock.monotonicMs() + AGAIN_MS;
-      const cause = causeOf(error);
+      const cause = messageOf(error);
       if (cause === want.told || isStopped()) return;
       want.told = cause;
       if (isDamage(error)) log.error(DAMAGED, { shard, cause });

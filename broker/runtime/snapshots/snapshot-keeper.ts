@@ -3,12 +3,12 @@
  * Later, it reads the snapshot back, trims the engine up to that point and removes older snapshots. A shard's next
  * leader resumes from the files in media storage, so the state here does not need to be persisted.
  */
-import { ParleyError } from '../../../core/errors.ts';
+import { messageOf, ParleyError } from '../../../core/errors.ts';
 import type { StateView } from '../../../storage-engine/contract.ts';
 import { eraOf, isEngineEra } from '../../consensus/keeper.ts';
 import type { ShardUnit } from '../shard/shard-unit.ts';
 import type { Snapshot } from './contract.ts';
-import { causeOf, type SnapshotParts } from './snapshot-parts.ts';
+import type { SnapshotParts } from './snapshot-parts.ts';
 import { indexIn, isDamage, type SnapshotShelf } from './snapshot-shelf.ts';
 import { writeSnapshot } from './snapshot-writer.ts';
 
@@ -86,7 +86,7 @@ export class SnapshotKeeper {
             'the snapshots of a shard are not kept up: its log is not trimmed until they are',
             {
               shard: unit.shard.shard,
-              cause: causeOf(error),
+              cause: messageOf(error),
             },
           );
       }
@@ -254,7 +254,7 @@ export class SnapshotKeeper {
           });
       } catch (error) {
         if (!replica.isServing) return;
-        log.warn(STILL_THERE, { shard, cause: causeOf(error) });
+        log.warn(STILL_THERE, { shard, cause: messageOf(error) });
       }
       await this.#shelf.remove(shard, (name) => indexIn(name) <= applied);
       if (isTrimmed) this.#cleared++;

@@ -27,7 +27,3 @@ export interface SnapshotParts {
   /** Called when the state store or a flush fails. */
   readonly fatal: (error: unknown) => void;
 }
-
-export function causeOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

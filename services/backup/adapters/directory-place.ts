@@ -2,7 +2,7 @@
 import type { Dirent } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ParleyError } from '../../../core/errors.ts';
+import { codeOf, ParleyError } from '../../../core/errors.ts';
 import type { BackupPlace, StoredFile } from '../contract.ts';
 
 /** The suffix of a file that is still being written. */
@@ -100,7 +100,7 @@ export class DirectoryPlace implements BackupPlace {
   }
 
   #refused(what: string, cause: unknown): ParleyError {
-    const code = codeOf(cause);
+    const code = codeOf(cause) ?? String(cause);
     const advice =
       code === 'ENOSPC' || code === 'EDQUOT'
         ? 'there is no space left: free some, or name another place'
@@ -112,8 +112,4 @@ export class DirectoryPlace implements BackupPlace {
       { cause },
     );
   }
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : String(error);
 }

@@ -8,7 +8,7 @@ import {
   S3Client,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
-import { ParleyError } from '../../../core/errors.ts';
+import { codeOf, ParleyError } from '../../../core/errors.ts';
 import type { BackupPlace, StoredFile } from '../contract.ts';
 
 export interface Bucket {
@@ -108,7 +108,7 @@ export class S3Place implements BackupPlace {
 
   #refused(what: string, cause: unknown): ParleyError {
     const name = cause instanceof Error ? cause.name : String(cause);
-    const code = cause instanceof Error && 'code' in cause ? String(cause.code) : name;
+    const code = codeOf(cause) ?? name;
     const advice = ADVICE[name] ?? 'see that the store runs and that its address is right';
     return new ParleyError(
       'BACKEND_UNAVAILABLE',

@@ -10,7 +10,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, open, readdir, rename, rm, unlink, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { ParleyError } from '../../../core/errors.ts';
+import { codeOf, ParleyError } from '../../../core/errors.ts';
 import {
   PART_BYTES,
   partCountOf,
@@ -226,8 +226,4 @@ function refused(error: unknown): never {
       { cause: error, retryAfterMs: 60_000 },
     );
   throw error;
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }
