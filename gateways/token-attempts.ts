@@ -4,6 +4,7 @@
  * access tokens are verified without a lookup and previously valid opaque tokens are exempt.
  */
 import { hash } from 'node:crypto';
+import { BoundedSet } from '../core/bounded-map.ts';
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { RequestRate } from './request-rate.ts';
@@ -21,9 +22,9 @@ export class TokenAttempts {
   readonly #failures: RequestRate;
   readonly #clock: Clock;
   /** Hashes of opaque tokens that were valid at their last verification, least recently verified first. */
-  readonly #valid = new Set<string>();
+  readonly #valid = new BoundedSet<string>(REMEMBERED_MAX);
   /** Hashes of revoked or unknown opaque tokens that have already been counted, so that retries with the same token count only once. */
-  readonly #counted = new Set<string>();
+  readonly #counted = new BoundedSet<string>(REMEMBERED_MAX);
 
   constructor(failures: RequestRate, clock: Clock) {
     this.#failures = failures;
@@ -36,7 +37,7 @@ export class TokenAttempts {
     if (key !== undefined && !this.#valid.has(key)) this.#count(address, 0);
     try {
       const result = await verify(token);
-      if (key !== undefined) remember(this.#valid, key);
+      if (key !== undefined) this.#valid.add(key);
       return result;
     } catch (error) {
       const reason = error instanceof ParleyError ? error.reason : undefined;
@@ -45,7 +46,7 @@ export class TokenAttempts {
         const isRetry = key !== undefined && this.#counted.has(key);
         if (key !== undefined) {
           this.#valid.delete(key);
-          remember(this.#counted, key);
+          this.#counted.add(key);
         }
         if (!isRetry) this.#count(address, 1);
       }
@@ -73,14 +74,6 @@ export class TokenAttempts {
       { retryAfterMs: Math.ceil(resetMs) },
     );
   }
-}
-
-function remember(keys: Set<string>, key: string): void {
-  keys.delete(key);
-  keys.add(key);
-  if (keys.size <= REMEMBERED_MAX) return;
-  const [oldest = key] = keys;
-  keys.delete(oldest);
 }
 
 function keyOf(token: string): string {

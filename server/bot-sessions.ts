@@ -3,6 +3,7 @@
  * use, and again at the interval at which a user's token would need to be refreshed. Revoking a session invalidates its
  * tokens immediately.
  */
+import { BoundedMap } from '../core/bounded-map.ts';
 import type { Clock } from '../core/clock.ts';
 import { ParleyError } from '../core/errors.ts';
 import type { SessionId } from '../core/ids.ts';
@@ -31,7 +32,7 @@ const ASKED_MAX = 256;
 
 export class BotSessions {
   readonly #parts: BotSessionsParts;
-  readonly #known = new Map<string, Known>();
+  readonly #known = new BoundedMap<string, Known>(KNOWN_MAX);
   #asked = 0;
 
   constructor(parts: BotSessionsParts) {
@@ -56,10 +57,7 @@ export class BotSessions {
     }
     this.#asked++;
     const session = ask(token).finally(() => this.#asked--);
-    const [oldest] = this.#known.keys();
-    if (this.#known.size >= KNOWN_MAX && oldest !== undefined) this.#known.delete(oldest);
     const known = { session, untilMs: clock.monotonicMs() + lifeMs };
-    this.#known.delete(token);
     this.#known.set(token, known);
     session.catch(() => {
       if (this.#known.get(token) === known) this.#known.delete(token);

@@ -3,6 +3,7 @@
  * profiles rarely change, so one response from the accounts service can serve all clients. Changes made through this
  * gateway apply immediately. Changes on other nodes arrive within seconds (people-news.ts).
  */
+import { BoundedMap } from '../core/bounded-map.ts';
 import type { Clock } from '../core/clock.ts';
 import { decodeId, type UserId } from '../core/ids.ts';
 import type { Caller, IdentityService, Relation, User } from '../services/identity/contract.ts';
@@ -24,7 +25,7 @@ export class RecentUsers {
   readonly #clock: Clock;
   readonly #relations: Pick<Relations, 'of'>;
   /** Oldest first. */
-  readonly #known = new Map<string, Known>();
+  readonly #known = new BoundedMap<string, Known>(REMEMBERED_MAX);
   #changes = 0;
 
   constructor(
@@ -82,12 +83,7 @@ export class RecentUsers {
     if (changes !== this.#changes) return users;
     for (const user of users) {
       const key = keyOf(user.userId);
-      this.#known.delete(key);
       this.#known.set(key, { user, sinceMs: nowMs });
-    }
-    for (const key of this.#known.keys()) {
-      if (this.#known.size <= REMEMBERED_MAX) break;
-      this.#known.delete(key);
     }
     return users;
   }

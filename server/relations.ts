@@ -2,6 +2,7 @@
  * Caches the contact relations between viewers and the users they view. Clients refetch the users on screen every few
  * seconds, and contacts rarely change. The accounts service reports changes within seconds (people-news.ts).
  */
+import { BoundedMap } from '../core/bounded-map.ts';
 import type { Clock } from '../core/clock.ts';
 import type { UserId } from '../core/ids.ts';
 import type { ContactChange, IdentityService, Relation } from '../services/identity/contract.ts';
@@ -20,7 +21,7 @@ export class Relations {
   readonly #identity: Pick<IdentityService, 'relations'>;
   readonly #clock: Clock;
   /** Oldest first. */
-  readonly #known = new Map<string, Known>();
+  readonly #known = new BoundedMap<string, Known>(REMEMBERED_MAX);
   #changes = 0;
 
   constructor(identity: Pick<IdentityService, 'relations'>, clock: Clock) {
@@ -61,12 +62,7 @@ export class Relations {
     const byUser = new Map(relations.map((relation) => [relation.userId, relation]));
     for (const userId of userIds) {
       const key = `${viewer} ${userId}`;
-      this.#known.delete(key);
       this.#known.set(key, { relation: byUser.get(userId), sinceMs: nowMs });
-    }
-    for (const key of this.#known.keys()) {
-      if (this.#known.size <= REMEMBERED_MAX) break;
-      this.#known.delete(key);
     }
     return relations;
   }

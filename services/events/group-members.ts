@@ -2,6 +2,7 @@
  * Divides a group's shards fairly among its members. If a member is inactive for a few seconds, its shards are
  * reassigned to the other members.
  */
+import { BoundedMap } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { RENEW_MS, type Positions } from '../consumers/contract.ts';
 
@@ -26,7 +27,7 @@ const MEMBERS_MAX = 10_000;
 export class GroupMembers {
   readonly #parts: GroupMembersParts;
   /** Ordered by last request, most recent last. */
-  readonly #known = new Map<string, Member>();
+  readonly #known = new BoundedMap<string, Member>(MEMBERS_MAX);
 
   constructor(parts: GroupMembersParts) {
     this.#parts = parts;
@@ -41,10 +42,7 @@ export class GroupMembers {
       known = { lease: leaseOf(group, member, shards), shards: [], heldMs: -Infinity };
       await known.lease.prepare();
     }
-    this.#known.delete(key);
     this.#known.set(key, known);
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > MEMBERS_MAX && oldest !== undefined) this.#known.delete(oldest);
     const nowMs = clock.monotonicMs();
     if (nowMs - known.heldMs < RENEW_MS) return known.shards;
     const held = await known.lease.hold();

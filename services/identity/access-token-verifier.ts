@@ -5,6 +5,7 @@
  */
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { decodeJwt, decodeProtectedHeader } from 'jose';
+import { BoundedMap } from '../../core/bounded-map.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { decodeId, type DeviceId, type SessionId, type UserId } from '../../core/ids.ts';
 import { ACCESS_TOKEN_TYPE, type AccessClaims } from './access-tokens.ts';
@@ -28,9 +29,9 @@ export class AccessTokenVerifier {
   #keys: VerificationKeys;
   #publicKeys: ReadonlyMap<string, KeyObject>;
   #askedAtMs = -Infinity;
-  readonly #remembered = new Map<string, AccessClaims>();
+  readonly #remembered = new BoundedMap<string, AccessClaims>(REMEMBERED_MAX);
   /** For each session, the time by which all of its tokens have expired. */
-  readonly #revoked = new Map<string, number>();
+  readonly #revoked = new BoundedMap<string, number>(REVOKED_MAX);
 
   constructor(options: VerifierOptions) {
     this.#onUnknownKey = options.onUnknownKey ?? ((): void => undefined);
@@ -47,8 +48,6 @@ export class AccessTokenVerifier {
 
   /** Rejects the session's tokens from now on. The entry is removed at `untilMs`, when all of them have expired. */
   revoke(sessionId: SessionId, untilMs: number): void {
-    const [oldest] = this.#revoked.keys();
-    if (this.#revoked.size >= REVOKED_MAX && oldest !== undefined) this.#revoked.delete(oldest);
     this.#revoked.set(sessionId, untilMs);
   }
 
@@ -76,9 +75,6 @@ export class AccessTokenVerifier {
 
   #open(token: string, nowMs: number): AccessClaims {
     const claims = this.#checked(token, nowMs);
-    const [oldest] = this.#remembered.keys();
-    if (this.#remembered.size >= REMEMBERED_MAX && oldest !== undefined)
-      this.#remembered.delete(oldest);
     this.#remembered.set(token, claims);
     return claims;
   }

@@ -3,6 +3,7 @@
  * that are found are cached, and lookups from the same event loop iteration share a query. Caching is safe because
  * accounts never disappear: even an erased account keeps its row.
  */
+import { BoundedSet } from '../../core/bounded-map.ts';
 import { invariant } from '../../core/invariant.ts';
 import type { UserId } from '../../core/ids.ts';
 import type { AccountStore } from './ports.ts';
@@ -17,7 +18,7 @@ interface Batch {
 
 export class KnownUsers {
   readonly #store: Pick<AccountStore, 'existing'>;
-  readonly #remembered = new Set<UserId>();
+  readonly #remembered = new BoundedSet<UserId>(REMEMBERED_MAX);
   #batch: Batch | undefined;
 
   constructor(store: Pick<AccountStore, 'existing'>) {
@@ -52,15 +53,8 @@ export class KnownUsers {
     if (this.#batch === batch) this.#batch = undefined;
     invariant(batch.ids.size > 0 && batch.ids.size <= BATCH_MAX, 'known-users.batch-size');
     const found = await this.#store.existing([...batch.ids]);
-    for (const id of found) this.#remember(id);
+    for (const id of found) this.#remembered.add(id);
     return new Set(found);
-  }
-
-  #remember(id: UserId): void {
-    const [oldest] = this.#remembered;
-    if (this.#remembered.size >= REMEMBERED_MAX && oldest !== undefined)
-      this.#remembered.delete(oldest);
-    this.#remembered.add(id);
   }
 }
 

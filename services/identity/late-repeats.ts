@@ -3,6 +3,7 @@
  * because a response was lost. If the token was copied, every token is presented twice, and the second use comes long
  * after the first. The state is kept in memory. After a restart, subsequent tokens reveal the pattern again.
  */
+import { BoundedMap } from '../../core/bounded-map.ts';
 import type { SessionId } from '../../core/ids.ts';
 
 interface Run {
@@ -16,7 +17,7 @@ const IN_A_ROW_MAX = 2;
 const SESSIONS_MAX = 10_000;
 
 export class LateRepeats {
-  readonly #runs = new Map<SessionId, Run>();
+  readonly #runs = new BoundedMap<SessionId, Run>(SESSIONS_MAX);
 
   /**
    * Call this when a token is presented long after its successor was issued. Returns true if that happens too often to
@@ -26,9 +27,6 @@ export class LateRepeats {
     const run = this.#runs.get(sessionId);
     if (run?.count === count) return false;
     const length = run?.count === count - 1 ? run.length + 1 : 1;
-    this.#runs.delete(sessionId);
-    const [oldest] = this.#runs.keys();
-    if (this.#runs.size >= SESSIONS_MAX && oldest !== undefined) this.#runs.delete(oldest);
     this.#runs.set(sessionId, { count, length });
     return length > IN_A_ROW_MAX;
   }

@@ -3,6 +3,7 @@
  * from many addresses. It does not apply to signed-in sessions or to addresses that the user has signed in from before,
  * so an attacker cannot lock the owner out of those. Memory use is limited by evicting the oldest entries first.
  */
+import { BoundedMap, BoundedSet } from '../../core/bounded-map.ts';
 import type { Clock } from '../../core/clock.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { UserId } from '../../core/ids.ts';
@@ -37,10 +38,10 @@ const ACCOUNT_WINDOW_FACTOR = 4;
 export class LoginThrottle {
   readonly #clock: Clock;
   readonly #limits: ThrottleLimits;
-  readonly #byAddress: Counts = new Map();
-  readonly #byAccount: Counts = new Map();
+  readonly #byAddress: Counts = new BoundedMap(ENTRIES_MAX);
+  readonly #byAccount: Counts = new BoundedMap(ENTRIES_MAX);
   /** The (account, address) pairs that have signed in successfully, least recent first. */
-  readonly #familiar = new Set<string>();
+  readonly #familiar = new BoundedSet<string>(ENTRIES_MAX);
 
   constructor(clock: Clock, limits: ThrottleLimits) {
     this.#clock = clock;
@@ -81,8 +82,6 @@ export class LoginThrottle {
   succeeded(target: Target, origin: Origin): void {
     const key = keyOf(target, origin);
     this.#byAddress.delete(key);
-    this.#familiar.delete(key);
-    dropOldestIfFull(this.#familiar);
     this.#familiar.add(key);
   }
 
@@ -103,7 +102,6 @@ export class LoginThrottle {
       found.count += 1;
       return;
     }
-    dropOldestIfFull(counts);
     counts.set(key, { count: 1, windowEndMs: this.#clock.monotonicMs() + windowMs });
   }
 
@@ -113,11 +111,6 @@ export class LoginThrottle {
     counts.delete(key);
     return undefined;
   }
-}
-
-function dropOldestIfFull(entries: Counts | Set<string>): void {
-  const [oldest] = entries.keys();
-  if (entries.size >= ENTRIES_MAX && oldest !== undefined) entries.delete(oldest);
 }
 
 function nameOf(target: Target): string {

@@ -1,4 +1,5 @@
 /** Deleted and expired messages, whose notifications must be retracted. */
+import { BoundedSet } from '../../core/bounded-map.ts';
 import type { FoundNotice } from './found-notices.ts';
 import { SCHEMA } from './push-schema.ts';
 
@@ -24,7 +25,7 @@ const REMEMBERED_MAX = 10_000;
 
 /** A message may be deleted before the push service responds. The late response is checked against this set. */
 export class RecentDeletions {
-  readonly #keys = new Set<string>();
+  readonly #keys = new BoundedSet<string>(REMEMBERED_MAX);
 
   /** Records and returns the deletions in these notices. */
   add(found: readonly FoundNotice[]): readonly Deletion[] {
@@ -32,10 +33,6 @@ export class RecentDeletions {
       notice.deleted.map((sequence) => ({ conversation, sequence })),
     );
     for (const deletion of deletions) this.#keys.add(keyOf(deletion));
-    for (const oldest of this.#keys) {
-      if (this.#keys.size <= REMEMBERED_MAX) break;
-      this.#keys.delete(oldest);
-    }
     return deletions;
   }
 

@@ -1,4 +1,5 @@
 /** Queries the broker for new activity in conversations, using as many requests as needed. */
+import { BoundedMap } from '../../core/bounded-map.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { Timers } from '../../core/clock.ts';
@@ -27,7 +28,7 @@ export class FoundNotices {
   readonly #conversations: Conversations;
   readonly #timers: Timers;
   /** The last row scanned in each conversation. After startup, the journal provides the starting point. */
-  readonly #through = new Map<string, number>();
+  readonly #through = new BoundedMap<string, number>(REMEMBERED_MAX);
 
   constructor(conversations: Conversations, timers: Timers) {
     this.#conversations = conversations;
@@ -48,13 +49,7 @@ export class FoundNotices {
   /** Marks these notices as processed, so that their contents are not reported again. */
   passed(found: readonly FoundNotice[]): void {
     for (const { conversation, notice } of found) {
-      // Move the entry to the end of the map, so that the newest entries survive eviction.
-      this.#through.delete(conversation);
       this.#through.set(conversation, notice.head);
-    }
-    for (const oldest of this.#through.keys()) {
-      if (this.#through.size <= REMEMBERED_MAX) break;
-      this.#through.delete(oldest);
     }
   }
 

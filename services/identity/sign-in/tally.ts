@@ -2,6 +2,7 @@
  * Rate-limits infrequent actions, such as triggering emails. Counters are kept in memory on each node. The number of
  * counters is limited, and the oldest are evicted first.
  */
+import { BoundedMap } from '../../../core/bounded-map.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { ParleyError } from '../../../core/errors.ts';
 
@@ -23,7 +24,7 @@ export class Tally {
   readonly #clock: Clock;
   readonly #rule: TallyRule;
   /** Ordered by window end time. */
-  readonly #counts = new Map<string, Count>();
+  readonly #counts = new BoundedMap<string, Count>(KEYS_MAX);
 
   constructor(clock: Clock, rule: TallyRule) {
     this.#clock = clock;
@@ -39,9 +40,6 @@ export class Tally {
       known.count++;
       return;
     }
-    this.#counts.delete(key);
-    const [oldest] = this.#counts.keys();
-    if (this.#counts.size >= KEYS_MAX && oldest !== undefined) this.#counts.delete(oldest);
     this.#counts.set(key, { count: 1, endMs: nowMs + this.#rule.windowMs });
   }
 
