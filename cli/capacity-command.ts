@@ -141,7 +141,7 @@ function clusterOptions(): readonly Option[] {
     new Option('--replicas <count>', 'replicas per conversation')
       .argParser(count(CONFIG_TABLE.clusterReplicas))
       .default(CONFIG_TABLE.clusterReplicas.default),
-    new Option('--cores <n>', 'memory per node')
+    new Option('--cores <n>', 'CPU cores per node')
       .argParser(quantity({ min: 0.1, max: 1024 }))
       .default(8),
     new Option('--memory <size>', 'memory per node')

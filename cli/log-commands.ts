@@ -45,7 +45,7 @@ function move(): Command {
     .description('move the logs of a running cluster to or from a log engine; sends pause briefly')
     .requiredOption(
       '--to <url>',
-      `log engine URL, ${SETTING} to use PARLEY_LOG_URL, or ${OWN} to store the logs on the nodes`,
+      `log engine URL, "${SETTING}" to use PARLEY_LOG_URL, or "${OWN}" to store the logs on the nodes`,
     );
   return withJson(command).action(async (options: JsonOption & { readonly to: string }) => {
     const given = options.to.trim();

@@ -41,7 +41,7 @@ function list(): Command {
 function set(): Command {
   const command = new Command('set')
     .description('change settings atomically; all nodes apply them within seconds')
-    .argument('<NAME=value...>', 'PARLEY_SIGNUP=invite');
+    .argument('<NAME=value...>', 'settings to change, such as PARLEY_SIGNUP=invite');
   return withJson(command).action(async (given: string[], options: JsonOption) => {
     const [name = '', value = ''] = given;
     // Also accept the name and value as two separate arguments, which is how users who have not read the help tend to
@@ -56,7 +56,7 @@ function set(): Command {
 function unset(): Command {
   const command = new Command('unset')
     .description('revert settings to the values that the nodes were started with')
-    .argument('<NAME...>', 'PARLEY_SIGNUP');
+    .argument('<NAME...>', 'settings to revert, such as PARLEY_SIGNUP');
   return withJson(command).action(async (names: string[], options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.setSettings({ unset: names }));
     tell(options, answer.settings, () => told(answer.settings));

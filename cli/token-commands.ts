@@ -18,7 +18,7 @@ function create(): Command {
     .requiredOption('--name <name>', 'label for the token')
     .requiredOption(
       '--scope <scope...>',
-      'permissions: chat, act_as, import, broker, events:read, notify, admin (gRPC requires broker; publishing on behalf of users also requires act_as)',
+      'permissions to grant: chat, act_as, import, broker, events:read, notify, admin (gRPC requires broker; publishing on behalf of users also requires act_as)',
     );
   return withJson(command).action(
     async ({ name, scope, ...options }: JsonOption & { name: string; scope: string[] }) => {
@@ -64,7 +64,7 @@ function list(): Command {
 function revoke(): Command {
   const command = new Command('revoke')
     .description('revoke a token permanently')
-    .argument('<token-id>');
+    .argument('<token-id>', 'token ID from "token list"');
   return withJson(command).action(async (tokenId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.revokeToken({ tokenId }));
     const { name = '', revokeTimeMs = 0 } = answer.token ?? {};

@@ -232,7 +232,7 @@ function role(): Command {
   const command = new Command('role')
     .description('grant or revoke admin access through the web client and HTTP API')
     .argument('<user>', USER)
-    .addArgument(new Argument('<role>').choices(['admin', 'none']));
+    .addArgument(new Argument('<role>', 'new role').choices(['admin', 'none']));
   return withJson(command).action(async (named: string, wanted: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.setUserRole({ user: named, role: wanted }));
     const name = answer.user?.username ?? named;

@@ -6,6 +6,8 @@ import { ask, listAll, listCommand, tell, timeIn, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
 import { counted, minuteOf, momentOf, out, say, table } from './output.ts';
 
+const WEBHOOK = 'webhook ID from "webhook list"';
+
 export function webhookCommand(): Command {
   const webhook = new Command('webhook').description(
     'manage webhooks, which receive signed events',
@@ -24,7 +26,7 @@ export function webhookCommand(): Command {
 function add(): Command {
   const command = new Command('add')
     .description('add a webhook for the given topics; the signing secret is shown only once')
-    .argument('<url>')
+    .argument('<url>', 'URL that receives the events')
     .requiredOption(
       '--topic <topic...>',
       'topics to subscribe to: message-events, notification-events, …',
@@ -69,7 +71,7 @@ function list(): Command {
 function remove(): Command {
   const command = new Command('remove')
     .description('remove a webhook and its delivery history')
-    .argument('<webhook-id>');
+    .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.removeWebhook({ webhookId }));
     tell(options, answer, () => say(`Webhook ${webhookId} (${answer.url}) is removed.`));
@@ -79,7 +81,7 @@ function remove(): Command {
 function test(): Command {
   const command = new Command('test')
     .description('send a test event and show the response')
-    .argument('<webhook-id>');
+    .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.testWebhook({ webhookId }));
     const { taken, answer: text, tookMs } = answer;
@@ -95,7 +97,7 @@ function rotate(): Command {
     .description(
       'rotate the signing secret; requests are also signed with the old secret for one day',
     )
-    .argument('<webhook-id>');
+    .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.rotateWebhook({ webhookId }));
     tell(options, answer, () => {
@@ -108,7 +110,7 @@ function rotate(): Command {
 function resume(): Command {
   const command = new Command('resume')
     .description('resume a paused webhook from where it stopped')
-    .argument('<webhook-id>');
+    .argument('<webhook-id>', WEBHOOK);
   return withJson(command).action(async (webhookId: string, options: JsonOption) => {
     const answer = await ask(command, (admin) => admin.resumeWebhook({ webhookId }));
     tell(options, answer, () =>
@@ -121,7 +123,7 @@ function deliveries(): Command {
   const command = listCommand(
     new Command('deliveries')
       .description('list deliveries from the last three days, newest first')
-      .argument('<webhook-id>')
+      .argument('<webhook-id>', WEBHOOK)
       .option('--untaken', 'list only deliveries that the receiver has not accepted'),
     'event-id',
   );
@@ -152,9 +154,9 @@ function deliveries(): Command {
 function replay(): Command {
   const command = new Command('replay')
     .description('resend one event, or all events since a given time')
-    .argument('<webhook-id>')
-    .option('--event <event-id>')
-    .option('--since <time>', '2030-01-31T08:00Z', timeIn);
+    .argument('<webhook-id>', WEBHOOK)
+    .option('--event <event-id>', 'event ID from "webhook deliveries"')
+    .option('--since <time>', 'start time, such as 2030-01-31T08:00Z', timeIn);
   return withJson(command).action(
     async (
       webhookId: string,

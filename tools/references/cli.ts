@@ -58,15 +58,15 @@ function renderOption(option: Option): string[] {
 }
 
 function describe(input: Argument | Option): string {
+  if (input.description === '')
+    throw new Error(`${input.name()} has no help text; add one in cli/`);
   const value: unknown = input.defaultValueDescription ?? input.defaultValue;
   const hasDefault = typeof value === 'number' || (typeof value === 'string' && value !== '');
   return [
     toSentence(input.description),
     ...(input.argChoices ? [`One of: ${input.argChoices.map(code).join(', ')}.`] : []),
     ...(hasDefault ? [`Default: ${code(String(value))}.`] : []),
-  ]
-    .join(' ')
-    .trim();
+  ].join(' ');
 }
 
 function argumentUsage(argument: Argument): string {

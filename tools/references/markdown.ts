@@ -35,5 +35,5 @@ export function toSentence(help: string): string {
     .replaceAll(/`[^`]*`|[<*]/g, (match) => (match.length === 1 ? `\\${match}` : match));
   // A first word that is followed by a colon is a literal value, as in "chat: all permissions".
   const capitalized = text.replace(/^[a-z](?=[a-z-]*([ ,]|$))/, (letter) => letter.toUpperCase());
-  return capitalized === '' || capitalized.endsWith('.') ? capitalized : `${capitalized}.`;
+  return /(^|[.…])$/.test(capitalized) ? capitalized : `${capitalized}.`;
 }
