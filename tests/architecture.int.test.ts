@@ -87,8 +87,13 @@ const MAY_IMPORT_TYPES: Readonly<Partial<Record<Room, readonly Room[]>>> = {
   'gateways/protocol': ['proto'],
 };
 
-/** tools/ generates documents from the tables that server/ and services/ own. */
-const EXCEPTIONS: ReadonlySet<string> = new Set(['tools → server', 'tools → services']);
+/** tools/ generates documents from the tables that server/, services/ and gateways/ own. */
+const EXCEPTIONS: ReadonlySet<string> = new Set([
+  'tools → server',
+  'tools → services',
+  'tools → gateways',
+  'tools → gateways/api',
+]);
 
 const STORAGE_CONTRACTS =
   /^storage-engine\/(contract|log-engines\/contract|keys|block|sparse|envelope|wal\/frame|storage-error)\.ts$/;
