@@ -44,7 +44,7 @@ export class Connection {
 
   /** Resolves when the connection has ended. Fails if it stays open. */
   ended(withinMs: number = WAIT_MS): Promise<Ended> {
-    return inTime(this.#ended, withinMs, 'the end of the connection');
+    return inTime(this.#ended, withinMs, 'the connection to close');
   }
 
   /** Sends a frame and returns its single reply. */
@@ -83,7 +83,7 @@ export class Connection {
       this.#waits.add(wait);
     });
     const ended = this.#ended.then(({ code, reason }) => {
-      throw new Error(`the connection ended with ${code} ${reason} before ${what}`);
+      throw new Error(`the connection closed with ${code} ${reason} while waiting for ${what}`);
     });
     return inTime(Promise.race([coming, ended]), withinMs, what).finally(() => {
       if (wait !== undefined) this.#waits.delete(wait);
@@ -125,7 +125,7 @@ export class Connection {
 export async function inTime<T>(what: Promise<T>, ms: number, name: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, fail) => {
-    timer = setTimeout(() => fail(new Error(`waited ${ms} ms in vain for ${name}`)), ms);
+    timer = setTimeout(() => fail(new Error(`timed out after ${ms} ms waiting for ${name}`)), ms);
   });
   return Promise.race([what, late]).finally(() => clearTimeout(timer));
 }

@@ -60,7 +60,7 @@ async function judge(server: Server, one: AnyCase, carrier: Carrier): Promise<Ve
 function laterOrForgotten({ meta }: Server, feature: string): Verdict {
   const offered = (meta['features'] ?? []) as readonly string[];
   if (!offered.includes(feature)) return { is: 'later', why: feature, ms: 0 };
-  const why = `the server offers ${feature}, and no case here judges it`;
+  const why = `the server supports ${feature}, but no case tests it`;
   return { is: 'failed', why, ms: 0 };
 }
 

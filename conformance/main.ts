@@ -23,22 +23,19 @@ interface Options {
 }
 
 const command = new Command('conformance')
-  .description('judges a running server by its public protocol, on every carrier')
-  .requiredOption('--url <url>', 'the server, as its clients reach it: http://127.0.0.1:8080')
-  .option('--websocket-url <url>', 'where WebSockets are served, if not where GET /v1/meta says')
-  .option(
-    '--also <url>',
-    'another node of the same cluster, if not one that GET /v1/gateways names',
-  )
-  .option('--invite <code>', 'for servers that want an invite for each new account', '')
+  .description('Test a running server against the public protocol on every transport')
+  .requiredOption('--url <url>', 'the public URL of the server, such as http://127.0.0.1:8080')
+  .option('--websocket-url <url>', 'the WebSocket URL, if it differs from the one in GET /v1/meta')
+  .option('--also <url>', 'another node of the same cluster, if GET /v1/gateways lists none')
+  .option('--invite <code>', 'a sign-up code, if the server requires one', '')
   .option(
     '--account <name:password...>',
-    'existing accounts, for servers that take no new ones; twelve let every case run',
+    'existing accounts, if sign-up is disabled; twelve are enough for every case',
     [],
   )
-  .option('--cases <numbers...>', 'these cases alone')
-  .option('--transport <text>', 'only the transports whose names contain this text', '')
-  .option('--json', 'the matrix as JSON', false);
+  .option('--cases <numbers...>', 'run only these cases')
+  .option('--transport <text>', 'run only the transports whose names contain this text', '')
+  .option('--json', 'print the results as JSON', false);
 
 async function run(options: Options): Promise<boolean> {
   const { url, invite, account, json } = options;
@@ -71,7 +68,7 @@ function selectTransports(all: readonly Carrier[], text: string): readonly Carri
 
 async function metaOf(url: string): Promise<Json> {
   const { status, body } = await ask(url, { line: 'GET /v1/meta' });
-  if (status !== 200) throw new Error(`GET /v1/meta was answered with ${status}`);
+  if (status !== 200) throw new Error(`GET /v1/meta returned ${status}`);
   return body;
 }
 
@@ -95,6 +92,6 @@ try {
 } catch (error) {
   const { message, cause } = error as Error;
   const why = cause instanceof Error ? `: ${cause.message}` : '';
-  process.stderr.write(`The server cannot be judged: ${message}${why}\n`);
+  process.stderr.write(`Cannot test the server: ${message}${why}\n`);
   process.exit(1);
 }

@@ -51,7 +51,7 @@ export class People {
   /** Reserves accounts exclusively until they are returned. The accounts may already have interacted with each other. */
   async borrow(count: number): Promise<Account[]> {
     if (this.areNamed && count > this.#options.accounts.length)
-      throw new Error(`this needs ${count} accounts: name more with --account`);
+      throw new Error(`this case needs ${count} accounts: add more with --account`);
     const known = this.#free.splice(0, count);
     const more = Array.from({ length: count - known.length }, () => this.#another());
     return Promise.all([...known.map((account) => this.#renewed(account)), ...more]);
@@ -81,7 +81,7 @@ export class People {
   async #another(): Promise<Account> {
     if (!this.areNamed) return this.#signUp();
     const name = this.#named.shift();
-    if (name === undefined) throw new Error('all named accounts are in use');
+    if (name === undefined) throw new Error('all accounts from --account are in use');
     const at = name.indexOf(':');
     return this.#signIn('login', { username: name.slice(0, at), password: name.slice(at + 1) });
   }

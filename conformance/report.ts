@@ -22,7 +22,7 @@ const SIGNS: Readonly<Record<Verdict['is'], string>> = {
   later: '-',
   none: '·',
 };
-const LEGEND = '✓ passed  ✗ failed  ? needs more than it was given  - later  · not on this carrier';
+const LEGEND = '✓ passed  ✗ failed  ? unmet prerequisite  - unsupported feature  · not applicable';
 
 export function reportOf(
   url: string,
@@ -45,7 +45,7 @@ export function matrixOf({ url, carriers, counts, cases }: Report): string {
   for (const row of cases) lines.push(lineOf(row, carriers));
   lines.push('', LEGEND);
   const partly = cases.filter(({ untried }) => untried !== undefined);
-  if (partly.length > 0) lines.push('', 'Judged in part. Not tried:');
+  if (partly.length > 0) lines.push('', 'Partially tested. Not covered:');
   for (const { number, untried } of partly) lines.push(`${String(number).padStart(3)} ${untried}`);
   for (const { number, title, verdicts } of cases)
     for (const [carrier, { is, why }] of Object.entries(verdicts))
@@ -53,7 +53,7 @@ export function matrixOf({ url, carriers, counts, cases }: Report): string {
   const { passed, failed, needs, later, none } = counts;
   lines.push(
     '',
-    `${passed} passed, ${failed} failed, ${needs} need more, ${later} later, ${none} not on the carrier`,
+    `${passed} passed, ${failed} failed, ${needs} with unmet prerequisites, ${later} unsupported, ${none} not applicable`,
   );
   return `${lines.join('\n')}\n`;
 }

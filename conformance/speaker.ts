@@ -55,7 +55,7 @@ export class Speaker {
     const answer = await this.#call(method, request);
     if ('refusal' in answer) {
       const { reason, message } = answer.refusal;
-      throw new Error(`${nameOf(method)} was refused with ${reason}: ${message}`);
+      throw new Error(`${nameOf(method)} failed with ${reason}: ${message}`);
     }
     return answer.done as Plain<MessageShape<M['output']>>;
   }
@@ -63,7 +63,7 @@ export class Speaker {
   /** Returns the call's error. Fails if the call succeeds. */
   async refusal(method: DescMethodUnary, request: Json = {}): Promise<Refusal> {
     const answer = await this.#call(method, request);
-    assert.ok('refusal' in answer, `${nameOf(method)} was not refused`);
+    assert.ok('refusal' in answer, `${nameOf(method)} was not rejected`);
     return answer.refusal;
   }
 
@@ -92,7 +92,7 @@ export class Speaker {
   async #connect(hello: Json): Promise<Connection> {
     const connection = this.open({ hello: { token: this.token, ...hello } });
     const answer = await connection.until(({ id }) => id === 1, 'the reply to hello');
-    assert.ok(answer.ready !== undefined, `hello was refused: ${answer.error?.reason}`);
+    assert.ok(answer.ready !== undefined, `hello was rejected: ${answer.error?.reason}`);
     await connection.until(({ caughtUp }) => caughtUp !== undefined, 'caughtUp');
     return connection;
   }
@@ -117,7 +117,7 @@ export class Speaker {
     const { error, commit, result } = reply;
     if (error !== undefined) return { refusal: error };
     if (commit !== undefined) return { done: commit };
-    assert.ok(result !== undefined, `no answer but ${JSON.stringify(reply)}`);
+    assert.ok(result !== undefined, `expected a result but received ${JSON.stringify(reply)}`);
     return { done: responseOf(method.output, result) };
   }
 }

@@ -35,7 +35,8 @@ export class Stage {
 
   /** Returns new users, for cases that test first messages or modify accounts. */
   async strangers(count: number): Promise<Speaker[]> {
-    if (this.server.people.areNamed) throw new Needs('new accounts, not those of --account');
+    if (this.server.people.areNamed)
+      throw new Needs('new accounts instead of those from --account');
     const accounts = await this.server.people.fresh(count);
     return accounts.map((account) => this.on(this.carrier, account));
   }
@@ -53,7 +54,8 @@ export class Stage {
 
   /** Call this first in cases that need a live connection. */
   needsLive(): void {
-    if (this.carrier.open === undefined) throw new NotOnCarrier('there is no live connection');
+    if (this.carrier.open === undefined)
+      throw new NotOnCarrier('this transport has no live connection');
   }
 
   /** Whether `features` in GET /v1/meta lists the feature. */
@@ -76,7 +78,7 @@ export class Stage {
   /** Returns this transport, connected to another node. */
   elsewhere(): Carrier {
     const there = this.server.elsewhere.find(({ name }) => name === this.carrier.name);
-    if (there === undefined) throw new Needs('another node of its cluster');
+    if (there === undefined) throw new Needs('a second node in the cluster');
     return there;
   }
 

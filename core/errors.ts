@@ -58,7 +58,7 @@ export function isReason(text: string): text is Reason {
  */
 export function toParleyError(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;
-  return new ParleyError('INVARIANT', 'the server found a fault in itself', {}, { cause: thrown });
+  return new ParleyError('INVARIANT', 'internal server error', {}, { cause: thrown });
 }
 
 /** Returns the message of any thrown value. */

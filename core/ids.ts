@@ -100,8 +100,8 @@ export function parseId(prefix: IdPrefix, text: string, field: string): Uint8Arr
   if (raw !== undefined && isUuid(raw, prefix === 'cnv' ? 8 : 7)) return raw;
   const why =
     raw === undefined
-      ? `is not a ${prefix}_ id of 26 base32 characters`
-      : `is not a ${prefix}_ id that a server makes`;
+      ? `is not a valid ${prefix}_ ID of 26 base32 characters`
+      : `is not a server-generated ${prefix}_ ID`;
   throw new ParleyError('BAD_ID', `${field} ${why}`, { field });
 }
 

@@ -36,7 +36,7 @@ export class Tasks {
     if (this.#running.size >= this.#max)
       throw new ParleyError(
         'OVERLOADED',
-        `${name} was not started: too much is under way`,
+        `${name} was not started: too many tasks are in progress`,
         {},
         { retryAfterMs: 1000 },
       );

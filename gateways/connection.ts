@@ -114,7 +114,7 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
       const error = new ParleyError('FRAME_TOO_LARGE', 'a frame is larger than 256 KiB');
       this.protocol.unreadable(error, 0, nowMs);
     } else if (isText !== (format === 'json')) {
-      const error = new ParleyError('MALFORMED', 'the message is not of this subprotocol');
+      const error = new ParleyError('MALFORMED', 'the message type does not match the subprotocol');
       this.protocol.unreadable(error, 0, nowMs);
     } else {
       // The transport reuses its buffer, but frames may have to wait until the token is verified.
@@ -372,5 +372,5 @@ export class Connection implements SocketEvents, Wakeable, Talker, Recipient {
 }
 
 function canceled(): ParleyError {
-  return new ParleyError('CANCELED', 'the connection is over');
+  return new ParleyError('CANCELED', 'the connection is closed');
 }

@@ -76,7 +76,9 @@ export class FanOut {
       case RECORD.typingOut:
         return this.#typing(at, slab);
       default:
-        this.#options.log.warn('a record of a kind that gateways do not take', { kind });
+        this.#options.log.warn('received a record of a kind that gateways do not support', {
+          kind,
+        });
     }
   }
 

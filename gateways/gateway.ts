@@ -372,7 +372,7 @@ export class Gateway implements SocketAcceptor, ConnectionHost, Metered {
   verify(token: string, address: string, done: (outcome: Caller | ParleyError) => void): void {
     if (this.#verifying >= VERIFICATIONS_MAX)
       return done(
-        new ParleyError('OVERLOADED', 'too many sign-ins at once', {}, { retryAfterMs: 1000 }),
+        new ParleyError('OVERLOADED', 'too many concurrent sign-ins', {}, { retryAfterMs: 1000 }),
       );
     this.#verifying++;
     const settle = (outcome: Caller | ParleyError): void => {

@@ -9,7 +9,7 @@ describe('locating JSON syntax errors', () => {
       ['{\n  "a": [1, 2,\r\n  ],\n  "b": 1\n}', 'line 2, column 13'],
       ['[1,2,]', 'line 1, column 5'],
     ] as const)
-      assert.equal(jsonFault(text), `${place}: a comma with nothing behind it`);
+      assert.equal(jsonFault(text), `${place}: trailing comma`);
   });
 
   it('reports the position of any other unexpected token', () => {
@@ -28,12 +28,12 @@ describe('locating JSON syntax errors', () => {
       ['{"a":tru}', 'line 1, column 6'],
       ['{}{}', 'line 1, column 3'],
     ] as const)
-      assert.equal(jsonFault(text), `${place}: this cannot stand here`, text);
+      assert.equal(jsonFault(text), `${place}: unexpected token`, text);
   });
 
   it('reports an unexpected end for truncated text', () => {
     for (const text of ['', ' ', '{', '{"a":', '[1,', '{"a":1', '{"a":"b'])
-      assert.match(jsonFault(text), /: it ends too early$/, text);
+      assert.match(jsonFault(text), /: unexpected end of input$/, text);
   });
 
   it('finds an error exactly where JSON.parse does', () => {

@@ -11,7 +11,7 @@ const VALUE = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$
 /** The expected next token: a value, a key, a value terminator or, after `[` and `{`, also the closing bracket. */
 type Wanted = 'value' | 'value or ]' | 'key' | 'key or }' | ':' | 'end';
 
-/** Returns a description such as `line 3, column 7: a comma with nothing behind it`, or '' if the text is valid JSON. */
+/** Returns a description such as `line 3, column 7: trailing comma`, or '' if the text is valid JSON. */
 export function jsonFault(text: string): string {
   const open: string[] = [];
   let wanted: Wanted = 'value';
@@ -28,7 +28,7 @@ export function jsonFault(text: string): string {
       end < 0 ? undefined : nextWanted(wanted, text.slice(at, end), open);
     if (next === undefined) {
       if (isAfterComma && (char === ']' || char === '}'))
-        return placed(text, commaAt, 'a comma with nothing behind it');
+        return placed(text, commaAt, 'trailing comma');
       return placed(text, end < 0 ? -end - 1 : at);
     }
     commaAt = char === ',' ? at : -1;
@@ -77,7 +77,7 @@ function closes(token: string, inside: string | undefined): boolean {
 }
 
 function placed(text: string, at: number, what?: string): string {
-  const atPlace = at < text.length ? 'this cannot stand here' : 'it ends too early';
+  const atPlace = at < text.length ? 'unexpected token' : 'unexpected end of input';
   const lines = text.slice(0, at).split(/\r\n?|\n/);
   return `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}: ${what ?? atPlace}`;
 }

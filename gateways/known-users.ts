@@ -46,7 +46,12 @@ export class KnownUsers {
     if (open.length === 0) return done([]);
     if (this.#questions.length >= QUESTIONS_MAX)
       return done(
-        new ParleyError('OVERLOADED', 'too many look-ups wait', {}, { retryAfterMs: 1000 }),
+        new ParleyError(
+          'OVERLOADED',
+          'too many user lookups are queued',
+          {},
+          { retryAfterMs: 1000 },
+        ),
       );
     this.#questions.push({ users: open, done });
     if (this.#isAsking) return;

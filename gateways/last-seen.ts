@@ -61,7 +61,7 @@ export class LastSeen {
     this.#waiting.clear();
     if (seen.length === 0) return;
     await this.#options.identity.recordSeen(seen).catch((cause: unknown) => {
-      this.#options.log.debug('who was here could not be told', { cause: String(cause) });
+      this.#options.log.debug('failed to record last-seen times', { cause: String(cause) });
     });
   }
 }

@@ -11,12 +11,12 @@ describe('a listen error', () => {
   it('names the port and its setting when the port is in use', () => {
     assert.match(
       said('EADDRINUSE'),
-      /192\.0\.2\.1:8080: another program .*PARLEY_HTTP_PORT \(0 = any/,
+      /192\.0\.2\.1:8080: the port is in use.*PARLEY_HTTP_PORT \(0 = any/,
     );
   });
 
   it('suggests the likeliest cause and the host to check when the reason is unknown', () => {
-    assert.match(said(undefined), /most often another program .*\(0 = any.*check PARLEY_HOST/);
+    assert.match(said(undefined), /probably in use.*\(0 = any.*check PARLEY_HOST/);
   });
 
   it('shows an IPv6 address in brackets', () => {
@@ -26,12 +26,12 @@ describe('a listen error', () => {
 
   it('suggests a higher port when the port is privileged', () => {
     assert.match(said('EACCES', 80), /below 1024 .*higher PARLEY_HTTP_PORT/);
-    assert.match(said('EACCES'), /forbids it \(EACCES\).*PARLEY_HTTP_PORT/);
+    assert.match(said('EACCES'), /permission denied \(EACCES\).*PARLEY_HTTP_PORT/);
   });
 
   it('blames the host, not the port, when the address is not local', () => {
     for (const code of ['EADDRNOTAVAIL', 'ENOTFOUND'])
-      assert.match(said(code), /no such address .*check PARLEY_HOST \(127\.0\.0\.1/);
+      assert.match(said(code), /address is not available .*check PARLEY_HOST \(127\.0\.0\.1/);
   });
 
   it('names the error code and both settings in all other cases', () => {

@@ -47,19 +47,19 @@ export function cannotListen(failure: ListenFailure): ParleyError {
 function advice({ port, hostSetting, portSetting, code }: ListenFailure): string {
   switch (code) {
     case undefined:
-      return `most often another program listens there; stop it, or choose another ${portSetting} (0 = any free one); else check ${hostSetting}`;
+      return `the port is probably in use; stop the other program, or choose another ${portSetting} (0 = any free port); otherwise check ${hostSetting}`;
     case 'EADDRINUSE':
-      return `another program listens there; stop it, or choose another ${portSetting} (0 = any free one)`;
+      return `the port is in use; stop the other program, or choose another ${portSetting} (0 = any free port)`;
     case 'EACCES':
     case 'EPERM':
       return port < PRIVILEGED_PORTS_BELOW
-        ? `ports below ${PRIVILEGED_PORTS_BELOW} are not for this account (${code}); choose a higher ${portSetting}, and put a proxy in front`
-        : `the system forbids it (${code}); choose another ${portSetting}`;
+        ? `ports below ${PRIVILEGED_PORTS_BELOW} require elevated privileges (${code}); choose a higher ${portSetting} and put a proxy in front`
+        : `permission denied (${code}); choose another ${portSetting}`;
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
     case 'EAFNOSUPPORT':
-      return `this machine has no such address (${code}); check ${hostSetting} (127.0.0.1 = this machine alone, 0.0.0.0 = all its addresses)`;
+      return `the address is not available on this machine (${code}); check ${hostSetting} (127.0.0.1 = local only, 0.0.0.0 = all interfaces)`;
     default:
       return `${code}; check ${hostSetting} and ${portSetting}`;
   }

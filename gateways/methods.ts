@@ -106,29 +106,25 @@ export function queryNamed(name: QueryMethod): QueryForm {
 export function refusalOf(error: unknown): ParleyError {
   if (error instanceof ParleyError) return error;
   if (!(error instanceof DecodeError))
-    return new ParleyError('MALFORMED', 'the input cannot be read', {}, { cause: error });
+    return new ParleyError('MALFORMED', 'the input cannot be decoded', {}, { cause: error });
   const { path, wanted } = error;
   switch (error.fault) {
     case 'unknown-field':
       return new ParleyError(
         'UNKNOWN_FIELD',
-        `${path} ${wanted || 'is not known to this version'}`,
+        `${path} ${wanted || 'is not supported by this version'}`,
         { path },
       );
     case 'bad-text':
-      return new ParleyError('BAD_TEXT', `${path} is not UTF-8`, { field: path });
+      return new ParleyError('BAD_TEXT', `${path} is not valid UTF-8`, { field: path });
     case 'bad-field':
-      return new ParleyError(
-        'BAD_FIELD',
-        `${path} ${wanted || 'does not have the form it must have'}`,
-        {
-          field: path,
-        },
-      );
+      return new ParleyError('BAD_FIELD', `${path} ${wanted || 'has an invalid format'}`, {
+        field: path,
+      });
     case 'malformed':
       return path === ''
-        ? new ParleyError('MALFORMED', 'the input cannot be read')
-        : new ParleyError('BAD_FIELD', `${path} ${wanted || 'cannot be read'}`, { field: path });
+        ? new ParleyError('MALFORMED', 'the input cannot be decoded')
+        : new ParleyError('BAD_FIELD', `${path} ${wanted || 'cannot be decoded'}`, { field: path });
   }
 }
 

@@ -61,9 +61,12 @@ export class Origins {
     const mend = mendOf(page.fetchSite, origin);
     if (this.#told.size < TOLD_MAX && !this.#told.has(origin)) {
       this.#told.add(origin);
-      this.#log.warn(`pages of another origin were refused: ${mend}`, { origin, host: page.host });
+      this.#log.warn(`rejected a request from another origin: ${mend}`, {
+        origin,
+        host: page.host,
+      });
     }
-    return new ParleyError('ORIGIN_DENIED', 'pages of this origin may not connect', { mend });
+    return new ParleyError('ORIGIN_DENIED', 'this origin is not allowed to connect', { mend });
   }
 }
 
@@ -74,9 +77,10 @@ export class Origins {
 function mendOf(fetchSite: string, origin: string): string {
   const asOwn = `set PARLEY_PUBLIC_URL=${origin}`;
   const asOther = `set PARLEY_ALLOWED_ORIGINS=${origin}`;
-  if (fetchSite === 'same-origin') return `${asOwn}, the name that a proxy hides from this server`;
-  if (fetchSite !== '') return `${asOther} if that site may connect`;
-  return `${asOwn} if people reach this server there, ${asOther} if it is another site that may connect`;
+  if (fetchSite === 'same-origin')
+    return `${asOwn}, because a proxy hides that host name from this server`;
+  if (fetchSite !== '') return `${asOther} to allow that site to connect`;
+  return `${asOwn} if that is the address of this server, or ${asOther} to allow another site to connect`;
 }
 
 function parsed(url: string): URL | undefined {

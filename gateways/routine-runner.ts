@@ -285,19 +285,19 @@ export class RoutineRunner {
       ask.ask === 'look'
         ? rates.looks.take(`@${address}`, nowMs)
         : rates.claims.take(ask.caller.userId, nowMs, ask.count);
-    const what = ask.ask === 'look' ? 'looks at invitations' : 'keys of others';
+    const what = ask.ask === 'look' ? 'invitation lookups' : 'key requests';
     const retryAfterMs = Math.ceil(resetMs);
     done(
       isGranted
         ? undefined
-        : new ParleyError('RATE_LIMITED', `too many ${what} a minute`, {}, { retryAfterMs }),
+        : new ParleyError('RATE_LIMITED', `too many ${what} per minute`, {}, { retryAfterMs }),
     );
   }
 
   #search({ wanted }: Extract<Ask, { ask: 'search' }>, done: Outcome): void {
     const { search } = this.#options;
     if (search === undefined)
-      return done(new ParleyError('FEATURE_DISABLED', 'this server has no index of messages'));
+      return done(new ParleyError('FEATURE_DISABLED', 'search is disabled on this server'));
     search.findParts(wanted).then(done, (error: unknown) => done(this.#failure(error)));
   }
 
@@ -317,7 +317,7 @@ export class RoutineRunner {
   #media({ call, args }: Extract<Ask, { ask: 'media' }>, done: Outcome): void {
     const { media } = this.#options;
     if (media === undefined)
-      return done(new ParleyError('FEATURE_DISABLED', 'this server takes no files'));
+      return done(new ParleyError('FEATURE_DISABLED', 'file uploads are disabled on this server'));
     // The call names come from api/media-calls.ts, which knows the port's methods.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const method = Reflect.get(media, call) as (...args: readonly unknown[]) => Promise<unknown>;
@@ -415,5 +415,10 @@ function readAnswer(codec: Codec<Message>, bytes: Uint8Array, read: AnswerRead):
 }
 
 function tooMuch(): ParleyError {
-  return new ParleyError('OVERLOADED', 'too much is under way', {}, { retryAfterMs: 1000 });
+  return new ParleyError(
+    'OVERLOADED',
+    'too many requests are in progress',
+    {},
+    { retryAfterMs: 1000 },
+  );
 }

@@ -22,8 +22,8 @@ export function laneOf(command: Uint8Array): Uint8Array {
 
 export function unavailable({ isEngineAway }: { readonly isEngineAway: boolean }): ParleyError {
   const why = isEngineAway
-    ? 'the engine that keeps the log cannot be used'
-    : 'no store leads this shard: too few nodes are there';
+    ? 'the log engine is unavailable'
+    : 'this shard has no leader: too few nodes are available';
   return new ParleyError('SHARD_UNAVAILABLE', why, {}, { retryAfterMs: 1000 });
 }
 

@@ -334,9 +334,9 @@ export class Stores implements Metered {
     if (this.#isStopped) return new ParleyError('DRAINING', 'the server is stopping');
     if (this.#leaders.isUnavailable(shard)) return unavailable(this);
     if (this.#linkOf(shard)?.isWritable === false)
-      return overloaded('the store takes no more for now');
+      return overloaded('the store is temporarily overloaded');
     return this.#pending.size >= PENDING_MAX
-      ? overloaded('too many requests are unanswered')
+      ? overloaded('too many requests are pending')
       : undefined;
   }
 
@@ -454,11 +454,11 @@ export class Stores implements Metered {
   #overdue(pending: Pending): ParleyError {
     if (pending.commit !== undefined) {
       this.#unknownOutcomes++;
-      return new ParleyError('COMMIT_UNKNOWN', 'the outcome is not known; send the same again');
+      return new ParleyError('COMMIT_UNKNOWN', 'the outcome is unknown; retry the same request');
     }
     if (pending.attempts === 0 || this.#linkOf(pending.shard) === undefined)
-      return new ParleyError('SHARD_UNAVAILABLE', 'no store that leads this shard can be reached');
-    return new ParleyError('DEADLINE', 'the store did not answer in time');
+      return new ParleyError('SHARD_UNAVAILABLE', 'the leader of this shard is unreachable');
+    return new ParleyError('DEADLINE', 'the store did not respond in time');
   }
 
   #fail(pending: Pending, error: ParleyError): void {

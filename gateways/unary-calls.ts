@@ -52,6 +52,6 @@ export class UnaryCalls {
 
 /** Throws TOKEN_INVALID if there is no caller. */
 export function callerOf({ caller }: CallerContext): Caller {
-  if (caller === undefined) throw new ParleyError('TOKEN_INVALID', 'an access token is needed');
+  if (caller === undefined) throw new ParleyError('TOKEN_INVALID', 'an access token is required');
   return caller;
 }

@@ -113,7 +113,7 @@ function readJson(data: Buffer, reader: FrameReader): void {
   try {
     value = JSON.parse(text);
   } catch {
-    reader.unreadable(malformed(`the message is not JSON: ${jsonFault(text)}`), 0);
+    reader.unreadable(malformed(`the message is not valid JSON: ${jsonFault(text)}`), 0);
     return;
   }
   const frames: readonly unknown[] = Array.isArray(value) ? value : [value];
@@ -133,7 +133,7 @@ function readProto(data: Buffer, reader: FrameReader): void {
   while (at < data.length && !reader.isOver()) {
     const { value: length, next } = readVarint(data, at);
     if (next === 0 || next + length > data.length)
-      return reader.unreadable(malformed('the message is not a row of delimited frames'), 0);
+      return reader.unreadable(malformed('the message is not a sequence of delimited frames'), 0);
     if (length > FRAME_BYTES_MAX)
       return reader.unreadable(new ParleyError('FRAME_TOO_LARGE', 'a frame is too large'), 0);
     const bytes = data.subarray(next, next + length);

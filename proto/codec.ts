@@ -136,12 +136,12 @@ class MessageCodec {
   #spelling(key: string): string {
     const letters = key.replaceAll(/[_-]/g, '').toLowerCase();
     const meant = [...this.#byName.keys()].find((name) => name.toLowerCase() === letters);
-    return meant === undefined ? '' : `is written ${meant}`;
+    return meant === undefined ? '' : `must be spelled ${meant}`;
   }
 
   fromJson(value: unknown, path = '', depth = 0): Shape {
     if (typeof value !== 'object' || value === null || Array.isArray(value))
-      throw new DecodeError('malformed', path, 'is not an object');
+      throw new DecodeError('malformed', path, 'must be an object');
     if (depth > DEPTH_MAX) throw new DecodeError('malformed', path);
     const message = this.#blank();
     for (const [key, item] of Object.entries(value)) {
@@ -275,7 +275,7 @@ function compileField(desc: DescField): Field {
     default:
       throw new DecodeError(
         'malformed',
-        `${desc.parent.typeName}.${name}: the contract has no enums`,
+        `${desc.parent.typeName}.${name}: enums are not supported`,
       );
   }
 }
@@ -405,7 +405,7 @@ function mapField(name: string, number: number): Field {
     fallback: () => ({}),
     fromJson: (value, path) => {
       if (typeof value !== 'object' || value === null || Array.isArray(value))
-        throw new DecodeError('bad-field', path, 'is not an object');
+        throw new DecodeError('bad-field', path, 'must be an object');
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, String(item)]));
     },
     toJson: (value) =>
@@ -435,7 +435,7 @@ function mapField(name: string, number: number): Field {
 
 function jsonList(value: unknown, path: string): readonly unknown[] {
   if (Array.isArray(value)) return value;
-  if (typeof value === 'object') throw new DecodeError('bad-field', path, 'is not a list');
+  if (typeof value === 'object') throw new DecodeError('bad-field', path, 'must be an array');
   return [value];
 }
 

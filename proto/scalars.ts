@@ -28,7 +28,7 @@ export function scalar(type: ScalarType): Scalar {
     case ScalarType.INT64:
       return INT64;
     default:
-      throw new DecodeError('malformed', `scalar type ${type} is not used by the contract`);
+      throw new DecodeError('malformed', `scalar type ${type} is not supported`);
   }
 }
 
@@ -42,7 +42,7 @@ const TEXT: Scalar = {
   wire: WireType.LengthDelimited,
   zero: '',
   fromJson: (value, path) => {
-    if (typeof value !== 'string') throw new DecodeError('bad-field', path, 'is not text');
+    if (typeof value !== 'string') throw new DecodeError('bad-field', path, 'must be a string');
     return value;
   },
   toJson: (value) => value as string,
@@ -57,7 +57,7 @@ const FLAG: Scalar = {
   fromJson: (value, path) => {
     if (value === true || value === 'true') return true;
     if (value === false || value === 'false') return false;
-    throw new DecodeError('bad-field', path, 'is neither true nor false');
+    throw new DecodeError('bad-field', path, 'must be true or false');
   },
   toJson: (value) => value as boolean,
   read: (reader) => reader.bool(),
@@ -70,7 +70,7 @@ const BYTES: Scalar = {
   zero: new Uint8Array(0),
   fromJson: (value, path) => {
     if (typeof value !== 'string' || !/^[A-Za-z0-9+/_-]*={0,2}$/.test(value))
-      throw new DecodeError('bad-field', path, 'is not base64');
+      throw new DecodeError('bad-field', path, 'must be base64');
     return Uint8Array.from(Buffer.from(value, 'base64'));
   },
   toJson: (value) => Buffer.from(value as Uint8Array).toString('base64'),
@@ -82,7 +82,7 @@ const BYTES: Scalar = {
 function jsonInteger(value: unknown, path: string, min: number, max: number): number {
   const number = typeof value === 'string' && /^-?[0-9]{1,16}$/.test(value) ? Number(value) : value;
   if (typeof number !== 'number' || !Number.isInteger(number) || number < min || number > max)
-    throw new DecodeError('bad-field', path, 'is not a whole number in the range that it has');
+    throw new DecodeError('bad-field', path, 'must be an integer within the allowed range');
   return number;
 }
 

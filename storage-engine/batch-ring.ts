@@ -82,7 +82,7 @@ function readNumber(key: Uint8Array, value: Uint8Array): number | undefined {
 function hole(where: string, what: string): ParleyError {
   return storageError(
     'corrupt',
-    `the state store in ${where} has a hole: ${what}; it is not served; remove that directory and start again: it is rebuilt from the log if that reaches back, else restore a backup`,
+    `the state store in ${where} is incomplete and cannot be used: ${what}; remove that directory and restart to rebuild it from the log, or restore a backup if the log does not go back far enough`,
     { file: where },
   );
 }

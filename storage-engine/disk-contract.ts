@@ -36,7 +36,7 @@ const hasCode = (code: string) => (error: unknown) =>
 type CaseBody = (disk: Disk) => void | Promise<void>;
 
 const CASES: Readonly<Record<string, CaseBody>> = {
-  'a file holds what was written, wherever it was written': (disk) => {
+  'a file contains the data written at any offset': (disk) => {
     disk.makeDirectory('d');
     const file = disk.open('d/f', { create: true });
     file.write(4, [bytes('ab'), bytes(''), bytes('cd')]);
@@ -50,7 +50,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     assert.equal(disk.sizeOf('d/f'), 8);
   },
 
-  'a file is read in the background too, from anywhere, as far as it goes': async (disk) => {
+  'a file can be read asynchronously from any offset up to its end': async (disk) => {
     disk.makeDirectory('d');
     create(disk, 'd/f', 'abcdef');
     const read = async (offset: number, count: number): Promise<string> =>
@@ -59,7 +59,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await assert.rejects(disk.load('d/none', 0, 1), hasCode('ENOENT'));
   },
 
-  'a gap reads as zeros, and reading past the end gives what there is': (disk) => {
+  'a gap reads as zeros, and a read past the end returns the available bytes': (disk) => {
     disk.makeDirectory('d');
     const file = disk.open('d/f', { create: true });
     file.write(3, [bytes('x')]);
@@ -70,7 +70,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     file.close();
   },
 
-  'truncate shortens and lengthens': (disk) => {
+  'truncate shrinks and extends a file': (disk) => {
     disk.makeDirectory('d');
     create(disk, 'd/f', 'abcdef');
     const file = disk.open('d/f');
@@ -82,7 +82,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     assert.equal(contents(disk, 'd/f'), 'ab\0\0');
   },
 
-  'missing files and files that exist already are told apart': (disk) => {
+  'missing files and existing files produce different errors': (disk) => {
     disk.makeDirectory('d');
     assert.throws(() => disk.open('d/f'), hasCode('ENOENT'));
     create(disk, 'd/f', 'x');
@@ -92,7 +92,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     disk.remove('d/none');
   },
 
-  'names are listed in order, renamed over others and removed': (disk) => {
+  'files are listed in order, and can be renamed over others and removed': (disk) => {
     disk.makeDirectory('d/e');
     assert.deepEqual(disk.list('nowhere'), []);
     for (const name of ['c', 'a', 'b']) create(disk, `d/e/${name}`, name);
@@ -104,7 +104,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     assert.equal(contents(disk, 'd/e/a'), 'c');
   },
 
-  'a handle outlives the renaming of its file': (disk) => {
+  'a handle stays valid after its file is renamed': (disk) => {
     disk.makeDirectory('d');
     const file = disk.open('d/old', { create: true });
     file.write(0, [bytes('1')]);
@@ -115,7 +115,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     assert.equal(contents(disk, 'd/new'), '12');
   },
 
-  'what is discarded goes, and a missing file is no error': async (disk) => {
+  'discard removes a file, and ignores a missing file': async (disk) => {
     disk.makeDirectory('d');
     for (const name of ['a', 'b', 'c']) create(disk, `d/${name}`, 'content');
     void disk.discard('d/a');
@@ -126,7 +126,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     assert.equal(contents(disk, 'd/a'), 'again');
   },
 
-  'a prepared file is all zeros, and replaces what was there': async (disk) => {
+  'a preallocated file is all zeros and replaces an existing file': async (disk) => {
     disk.makeDirectory('d');
     create(disk, 'd/f', 'content');
     await disk.prepare('d/f', 3_000_000, piecesOf(1_300_000));
@@ -139,12 +139,12 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     assert.deepEqual(disk.list('d'), ['f']);
   },
 
-  'there is space, and no more than in all': (disk) => {
+  'free space is positive and at most the total space': (disk) => {
     const { freeBytes, totalBytes } = disk.space();
     assert.ok(freeBytes > 0 && freeBytes <= totalBytes);
   },
 
-  'a closed file is never touched again': (disk) => {
+  'a closed file rejects further operations': (disk) => {
     disk.makeDirectory('d');
     create(disk, 'd/f', 'x');
     const file = disk.open('d/f');

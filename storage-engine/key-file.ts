@@ -45,7 +45,7 @@ export function openKeyFile(
   if (!options.isDataDirectoryNew)
     throw storageError(
       'key_missing',
-      `the key file ${file} is missing, but the data directory was encrypted with it; put the saved copy back there or point PARLEY_KEY_FILE at it`,
+      `the key file ${file} is missing, but the data directory was encrypted with it; restore your saved copy, or point PARLEY_KEY_FILE at it`,
       { file },
     );
   const secret = options.random.bytes(KEY_BYTES);
@@ -75,7 +75,7 @@ function parse(file: string, text: string): Uint8Array {
   if (head === undefined || encoded === undefined || checksum(head) !== sum)
     throw storageError(
       'key_damaged',
-      `the key file ${file} is damaged or not a key file; put the saved copy back`,
+      `the key file ${file} is damaged or not a key file; restore your saved copy`,
       { file },
     );
   return Uint8Array.from(Buffer.from(encoded, 'base64url'));

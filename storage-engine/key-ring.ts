@@ -135,7 +135,7 @@ export function unwrapKey(file: Uint8Array, kek: KeyEncryptionKey, name: string)
   if (!sameBytes(fingerprint, fingerprintOf(kek.secret)))
     throw storageError(
       'key_wrong',
-      `the key in ${kek.path} is not the one this data directory was encrypted with (${KEY_DIRECTORY}/${name} was wrapped by another); put the right key file there`,
+      `the key in ${kek.path} is not the one this data directory was encrypted with (${KEY_DIRECTORY}/${name} was wrapped by a different key); restore the correct key file`,
       { file: kek.path },
     );
   const decipher = createDecipheriv(CIPHER, kek.secret, file.subarray(BOUND_BYTES, 40));

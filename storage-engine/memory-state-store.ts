@@ -272,7 +272,10 @@ export class MemoryStateStore implements StateStore {
   #verified(key: Uint8Array, value: Uint8Array): Uint8Array {
     if (!this.#medium.isDamaged(key)) return value.slice();
     throw this.#fail(
-      storageError('corrupt', 'a value in the state store fails its check; it is not served'),
+      storageError(
+        'corrupt',
+        'a value in the state store failed its integrity check and cannot be used',
+      ),
     );
   }
 

@@ -61,7 +61,7 @@ function load(): typeof Binding {
     const { platform, arch, version } = process;
     throw storageError(
       'io',
-      `RocksDB cannot be loaded on ${platform} ${arch} with Node ${version}; docs/install/options.md says what is supported; if this is, remove node_modules, run npm install and start again`,
+      `RocksDB cannot be loaded on ${platform} ${arch} with Node ${version}; see docs/install/options.md for supported platforms; if yours is listed, remove node_modules, run npm install and start again`,
       { platform, arch },
       thrown,
     );

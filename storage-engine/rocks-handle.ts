@@ -91,7 +91,7 @@ export class RocksHandle {
       const why = messageOf(thrown);
       throw storageError(
         'io',
-        `what is stored cannot be held still in ${path} (${why}); see that there is space, then try again`,
+        `cannot create a checkpoint in ${path} (${why}); check the free disk space, then try again`,
         { file: path },
         thrown,
       );
@@ -172,7 +172,7 @@ export class RocksHandle {
     const code = errnoOf(thrown);
     if (code === OPEN_HERE || code === 'ERR_DATABASE_LOCKED') {
       const owner =
-        code === OPEN_HERE ? 'is in use by this process already' : 'is in use by another process';
+        code === OPEN_HERE ? 'is already in use by this process' : 'is in use by another process';
       return storageError(
         'in_use',
         `${file} ${owner}; stop that server first, or choose another data directory`,
@@ -191,7 +191,7 @@ export class RocksHandle {
     if (/No such file/.test(words) || (/Corruption/.test(words) && !/IO error/.test(words)))
       return storageError(
         'corrupt',
-        `the state store in ${file} is damaged (${text}); it is not served; remove that directory and start again: it is rebuilt from the log if that reaches back, else restore a backup`,
+        `the state store in ${file} is damaged (${text}) and cannot be used; remove that directory and restart to rebuild it from the log, or restore a backup if the log does not go back far enough`,
         { file },
         thrown,
       );

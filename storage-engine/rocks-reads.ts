@@ -60,7 +60,7 @@ export class RocksReads {
     this.#worker.on('error', (error: Error) => this.#fail(error));
     this.#exited = new Promise((resolve) => {
       this.#worker.on('exit', () => {
-        this.#fail(new Error('the thread that reads the state store has ended'));
+        this.#fail(new Error("the state store's reader thread has exited"));
         resolve();
       });
     });

@@ -241,12 +241,12 @@ export class RocksStateStore implements StateStore {
     const number = this.#opener.missingKey(sealed);
     const why =
       number === undefined
-        ? 'fails its check; it is not served; remove that directory'
-        : `was sealed with a data key that is not there; put ${KEY_DIRECTORY}/${keyFileName({ purpose: 'state', number })} back from a backup; if there never was one, remove that directory`;
+        ? 'failed its integrity check and cannot be used; remove that directory'
+        : `was encrypted with a missing data key; restore ${KEY_DIRECTORY}/${keyFileName({ purpose: 'state', number })} from a backup; if that file never existed, remove that directory`;
     throw this.#handle.fail(
       storageError(
         'corrupt',
-        `a value in the state store ${this.#path} ${why} and start again: it is rebuilt from the log if that reaches back, else restore a backup`,
+        `a value in the state store ${this.#path} ${why} and restart to rebuild it from the log, or restore a backup if the log does not go back far enough`,
         { file: this.#path, prefix: key[0] ?? 0 },
       ),
     );
@@ -303,7 +303,7 @@ export class RocksStateStore implements StateStore {
       if (fs.existsSync(full) || !this.#valueFiles().includes(file)) continue;
       throw storageError(
         'corrupt',
-        `${full} is missing; the state store is not served; restore the file, or remove ${this.#path} and start again: it is rebuilt from the log if that reaches back, else restore a backup`,
+        `${full} is missing, so the state store cannot be used; restore the file, or remove ${this.#path} and restart to rebuild it from the log, or restore a backup if the log does not go back far enough`,
         { file: full },
       );
     }

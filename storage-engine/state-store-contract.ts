@@ -45,7 +45,7 @@ const hasProblem = (problem: string) => (error: unknown) =>
 type CaseBody = (bench: StateStoreBench) => Promise<void>;
 
 const CASES: Readonly<Record<string, CaseBody>> = {
-  'a view shows its moment, whatever is written and rewritten later': async (bench) => {
+  'a view is a point-in-time snapshot that later writes do not affect': async (bench) => {
     const store = bench.make();
     await store.open();
     const large = 'x'.repeat(5000);
@@ -63,7 +63,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await assert.rejects(leftOpen.range(all), hasProblem('closed'));
     await leftOpen.close();
   },
-  'a batch is visible whole once written, and is there after reopening': async (bench) => {
+  'a written batch is fully visible and survives reopening': async (bench) => {
     const store = bench.make();
     assert.deepEqual(await store.open(), { isNew: true, lastBatch: 0 });
     await write(store, { h1: 'one', h2: 'two', h3: '' });
@@ -81,7 +81,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await again.close();
   },
 
-  'a batch that is not written leaves nothing': async (bench) => {
+  'an unwritten batch has no effect': async (bench) => {
     const store = bench.make();
     await store.open();
     store.newBatch().put(bytes('h1'), bytes('never'));
@@ -89,7 +89,9 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await store.close();
   },
 
-  'later operations of a batch win, and its caller may reuse key and value': async (bench) => {
+  'later operations in a batch win, and the caller may reuse the key and value buffers': async (
+    bench,
+  ) => {
     const store = bench.make();
     await store.open();
     const key = bytes('h1');
@@ -124,7 +126,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await store.close();
   },
 
-  'a range longer than one native step comes whole, in one snapshot': async (bench) => {
+  'a range longer than one native step is read completely from one snapshot': async (bench) => {
     const store = bench.make();
     await store.open();
     const batch = store.newBatch();
@@ -145,7 +147,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await store.close();
   },
 
-  'clearRange deletes a range and nothing beside it': async (bench) => {
+  'clearRange deletes only the given range': async (bench) => {
     const store = bench.make();
     await store.open();
     const batch = store.newBatch();
@@ -178,7 +180,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await again.close();
   },
 
-  'every call after close is refused, and closing again is nothing': async (bench) => {
+  'every call after close is rejected, and closing again has no effect': async (bench) => {
     const store = bench.make();
     await store.open();
     const batch = store.newBatch();
@@ -205,7 +207,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await again.close();
   },
 
-  'a damaged value is never served: the store is suspect from then on': async (bench) => {
+  'a damaged value is never returned, and the store becomes suspect': async (bench) => {
     const store = bench.make();
     await store.open();
     await write(store, { h1: 'one', h2: 'two' });
@@ -220,7 +222,7 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await again.close();
   },
 
-  'a range over a damaged value is refused as a whole': async (bench) => {
+  'a range that contains a damaged value fails entirely': async (bench) => {
     const store = bench.make();
     await store.open();
     await write(store, { h1: 'one', h2: 'two', h3: 'three' });
@@ -233,7 +235,9 @@ const CASES: Readonly<Record<string, CaseBody>> = {
     await again.close();
   },
 
-  'misuse is a broken invariant: own prefix, empty key, used batch, limits': async (bench) => {
+  'misuse violates an invariant: reserved prefix, empty key, reused batch, limits': async (
+    bench,
+  ) => {
     const store = bench.make();
     await store.open();
     const batch = store.newBatch();

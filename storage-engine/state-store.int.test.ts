@@ -158,9 +158,9 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       content.fill(0x5a, middle, middle + 64);
       fs.writeFileSync(log, content);
       const store = bench.make();
-      await assert.rejects(store.open(), isCorrupt('hole', 'is missing'));
+      await assert.rejects(store.open(), isCorrupt('incomplete', 'is missing'));
       assert.equal(store.health, 'suspect');
-      await assert.rejects(store.get(bytes('j001')), isCorrupt('hole'));
+      await assert.rejects(store.get(bytes('j001')), isCorrupt('incomplete'));
       await store.close();
     }));
 
@@ -298,7 +298,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
         (error) =>
           error instanceof ParleyError &&
           error.details['problem'] === 'in_use' &&
-          error.message.includes('by this process already'),
+          error.message.includes('already in use by this process'),
       );
       await second.close();
       assert.equal(bench.dataKeys, 1);
@@ -385,7 +385,7 @@ describe('rocks state store: damage that RocksDB would hide', () => {
       await store.open();
       await assert.rejects(
         store.get(bytes('h')),
-        isCorrupt('put keys/00000001.state.key back from a backup'),
+        isCorrupt('restore keys/00000001.state.key from a backup'),
       );
       await store.close();
     }));
@@ -472,7 +472,7 @@ describe('memory state store: power failures and errors', () => {
       try {
         await again.open();
       } catch (error) {
-        assert.ok(isCorrupt('hole')(error));
+        assert.ok(isCorrupt('incomplete')(error));
         holes++;
         continue;
       }

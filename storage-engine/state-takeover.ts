@@ -124,7 +124,7 @@ function begunAnew(state: string): ParleyError {
   const { copy, old } = placesOf(state);
   return storageError(
     'io',
-    `${state} was begun by an older server after an interrupted upgrade, which left the messages in ${copy}; move ${state} elsewhere and start again, or, if it is the one to keep, remove ${copy} and ${old}`,
+    `${state} was created by an older server after an interrupted upgrade, which left the messages in ${copy}; move ${state} elsewhere and start again or, to keep it, remove ${copy} and ${old}`,
     { file: state },
   );
 }

@@ -61,7 +61,7 @@ export function decodeMessage(bytes: Uint8Array, copy: Copy = (own) => own.slice
   } catch (error) {
     throw new ParleyError(
       'MALFORMED',
-      'a message between replicas cannot be read',
+      'cannot decode a message from another replica',
       {},
       { cause: error },
     );
@@ -146,7 +146,7 @@ function readMessage(bytes: Uint8Array, copy: Copy): Message {
     term: reader.u53() as Term,
   };
   const message = readBody(reader, { kind, flag, envelope }, copy);
-  if (reader.remaining > 0) throw new RangeError('bytes behind the end');
+  if (reader.remaining > 0) throw new RangeError('trailing bytes after the message');
   return message;
 }
 
@@ -206,10 +206,10 @@ function readEntries(reader: ByteReader, copy: Copy): Entry[] {
   for (let i = 0; i < count; i++) {
     const place = { term: own.u53() as Term, index: own.u53() as Index };
     const kind = ENTRY_KINDS[own.u8()];
-    if (kind === undefined) throw new RangeError('kind of entry');
+    if (kind === undefined) throw new RangeError('unknown entry kind');
     entries.push({ ...place, kind, payload: own.bytes() });
   }
-  if (own.remaining > 0) throw new RangeError('bytes behind the entries');
+  if (own.remaining > 0) throw new RangeError('trailing bytes after the entries');
   return entries;
 }
 

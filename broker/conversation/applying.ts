@@ -63,7 +63,7 @@ export function refused(applying: Applying, answer: Refusal): Applied {
 
 /** The error returned when the response must not reveal whether the conversation exists. */
 export function unknownConversation(): Refusal {
-  return refusal('CONVERSATION_UNKNOWN', 'there is no such conversation for you');
+  return refusal('CONVERSATION_UNKNOWN', 'conversation not found');
 }
 
 /** Succeeds without appending a row, because the conversation is already in the requested state. */

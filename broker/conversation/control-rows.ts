@@ -75,7 +75,10 @@ function applyDelete(applying: Applying, sending: Sending): Applied {
   if ('is' in target) return refused(applying, target);
   const { member } = applying.live;
   if (!target.isOwn && !leads(member.role))
-    return refused(applying, refusal('ROLE_REQUIRED', 'only its sender or an admin may delete it'));
+    return refused(
+      applying,
+      refusal('ROLE_REQUIRED', 'only the sender or an admin can delete this message'),
+    );
   // A repeated delete succeeds without appending a row.
   if (target.overlay.deleted) return answerOld(applying, sending, lastChange(target.overlay));
   const { row, sequence } = appendSent(applying, sending, target.sequence);
@@ -134,7 +137,7 @@ export function forbidsFirstReaction(
   const isStored = isPlain && send.target >= Math.max(1, live.header.firstKept);
   const target = isStored ? targets.get(live.resident, send.target) : undefined;
   if (target === undefined || !isMessage(new RowView(target.row)))
-    return refusal('MESSAGE_UNKNOWN', 'there is no such message');
+    return refusal('MESSAGE_UNKNOWN', 'message not found');
   const overlay = decodeOverlay(target.overlay);
   if (overlay.deleted) return targetDeleted();
   const change = { emoji: emojiOf(send.mentions), slot: live.header.slotCount, isRemoved: false };
@@ -142,7 +145,7 @@ export function forbidsFirstReaction(
 }
 
 function tooManyReactionKinds(): Refusal {
-  return refusal('QUOTA_EXCEEDED', 'the message has as many kinds of reactions as it may', {
+  return refusal('QUOTA_EXCEEDED', 'the message has reached the limit of distinct reactions', {
     kindsMax: REACTION_KINDS_MAX,
   });
 }
@@ -153,7 +156,10 @@ function applyPin(applying: Applying, sending: Sending): Applied {
   if ('is' in target) return refused(applying, target);
   const { live, conversation } = applying;
   if (!live.header.isDirect && !leads(live.member.role) && !applying.isImported)
-    return refused(applying, refusal('ROLE_REQUIRED', 'only owners and admins may pin in a group'));
+    return refused(
+      applying,
+      refusal('ROLE_REQUIRED', 'only owners and admins can pin messages in a group'),
+    );
   if (target.overlay.deleted) return refused(applying, targetDeleted());
   const isRemoved = sending.send.has(SEND_FLAG.remove);
   const by = pinnedBy(live.header, target.sequence);
@@ -164,7 +170,9 @@ function applyPin(applying: Applying, sending: Sending): Applied {
   if (!isRemoved && live.header.pinCount >= PINS_MAX)
     return refused(
       applying,
-      refusal('QUOTA_EXCEEDED', 'as many messages are pinned as may be', { pinsMax: PINS_MAX }),
+      refusal('QUOTA_EXCEEDED', 'the limit of pinned messages has been reached', {
+        pinsMax: PINS_MAX,
+      }),
     );
   const { row, sequence } = appendSent(applying, sending, target.sequence);
   const { nowMs: timeMs } = applying;
@@ -224,7 +232,7 @@ function targetDeleted(): Refusal {
 function resolve(applying: Applying, sending: Sending): Target | Refusal {
   const { live, targets } = applying;
   const { send } = sending;
-  const unknown = refusal('MESSAGE_UNKNOWN', 'there is no such message');
+  const unknown = refusal('MESSAGE_UNKNOWN', 'message not found');
   let sequence = send.target;
   if (send.has(SEND_FLAG.targetIsClientSeq))
     sequence =
@@ -245,11 +253,13 @@ function resolve(applying: Applying, sending: Sending): Target | Refusal {
 
 function forbidsEdit(applying: Applying, target: Target): Refusal | undefined {
   const { editWindowMs, editsMax } = applying.settings;
-  if (!target.isOwn) return refusal('ROLE_REQUIRED', 'only its sender may edit a message');
+  if (!target.isOwn) return refusal('ROLE_REQUIRED', 'only the sender can edit a message');
   if (target.overlay.deleted) return targetDeleted();
   if (applying.nowMs - target.row.timeMs > editWindowMs && !applying.isImported)
     return refusal('EDIT_WINDOW_PASSED', 'the message is too old to be edited', { editWindowMs });
   if (target.overlay.editCount >= editsMax)
-    return refusal('EDIT_WINDOW_PASSED', 'the message was edited too often', { editsMax });
+    return refusal('EDIT_WINDOW_PASSED', 'the message has reached the limit of edits', {
+      editsMax,
+    });
   return undefined;
 }

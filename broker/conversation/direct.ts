@@ -46,9 +46,12 @@ export function applyBlock(applying: Applying, command: SetBlockCommand): Applie
   const { live } = applying;
   const { caller, peer, blocked } = command;
   if (sameBytes(caller, peer))
-    return refused(applying, refusal('BAD_FIELD', 'nobody blocks himself', { field: 'peer' }));
+    return refused(applying, refusal('BAD_FIELD', 'you cannot block yourself', { field: 'peer' }));
   if (!sameBytes(directConversationRaw(caller, peer), applying.conversation))
-    return refused(applying, refusal('BAD_ID', 'that is not the conversation of these two'));
+    return refused(
+      applying,
+      refusal('BAD_ID', 'the conversation ID does not match these two users'),
+    );
   const { conversation } = applying;
   if (!live.isKnown) {
     const answer = { is: 'commit', sequence: 0, timeMs: applying.nowMs, replayed: false } as const;

@@ -25,10 +25,7 @@ export function applyEnableEncryption(
   const { live, conversation, settings } = applying;
   // Older replicas ignore the flag and leave the state unchanged, so this replica must do the same.
   if (settings.featureLevel < FEATURE_LEVEL.hardening)
-    return refused(
-      applying,
-      refusal('FEATURE_DISABLED', 'the upgrade of this server is not finished'),
-    );
+    return refused(applying, refusal('FEATURE_DISABLED', 'the server upgrade has not finished'));
   const forbidden = authorize(applying, command.caller) ?? staleVersion(applying, command);
   if (forbidden !== undefined) return refused(applying, forbidden);
   if (live.header.isSealed) return unchanged(applying);
@@ -48,7 +45,7 @@ function authorize(applying: Applying, caller: Uint8Array): Refusal | undefined 
   const { header } = applying.live;
   if (!header.isDirect) return forbidsChange(applying, caller, false);
   if (header.isClosed) return refusal('CONVERSATION_CLOSED', 'the conversation is closed');
-  return header.isBlocked ? refusal('BLOCKED', 'one of you blocks the other') : undefined;
+  return header.isBlocked ? refusal('BLOCKED', 'one of you has blocked the other') : undefined;
 }
 
 /** The gateway checks the members too, but a user can join between its check and this command. */
@@ -60,7 +57,7 @@ function checkMembers({ live, settings }: Applying): Refusal | undefined {
   for (let slot = 0; slot < live.header.slotCount; slot++) {
     live.aimMember(slot);
     if (live.member.isPresent && live.member.role === ROLE.guest)
-      return refusal('ENCRYPTION_MISMATCH', 'guests have no keys: remove them first');
+      return refusal('ENCRYPTION_MISMATCH', 'guests have no encryption keys: remove them first');
   }
   return undefined;
 }

@@ -26,7 +26,7 @@ export function applyCreateGroup(applying: Applying, command: CreateGroupCommand
   const { live, nowMs, conversation } = applying;
   const { caller, requestId } = command;
   if (!sameBytes(groupConversationRaw(caller, requestId), conversation))
-    return refused(applying, refusal('BAD_ID', 'that is not the conversation of this request'));
+    return refused(applying, refusal('BAD_ID', 'the conversation ID does not match this request'));
   if (live.isKnown) {
     const timeMs = live.header.createTimeMs;
     return { conversation, answer: { is: 'commit', sequence: 1, timeMs, replayed: true } };
@@ -35,7 +35,10 @@ export function applyCreateGroup(applying: Applying, command: CreateGroupCommand
   const users = distinct(applying.isImported ? command.members : [caller, ...command.members]);
   // An import starts with an empty group if the owner joined later (applyImportedJoin).
   if (users.length === 0 && applying.settings.featureLevel < FEATURE_LEVEL.hardening)
-    return refused(applying, refusal('BAD_FIELD', 'a group needs a member', { field: 'members' }));
+    return refused(
+      applying,
+      refusal('BAD_FIELD', 'a group needs at least one member', { field: 'members' }),
+    );
   const isSealed =
     command.isSealed === true && applying.settings.featureLevel >= FEATURE_LEVEL.sealed;
   const membersMax = membersMaxOf(applying.settings, isSealed);
@@ -86,10 +89,13 @@ export function forbidsChange(
   const stranger = forbidsAsStranger(applying, caller);
   if (stranger !== undefined) return stranger;
   const { header, member } = applying.live;
-  if (header.isDirect) return refusal('ROLE_REQUIRED', 'a direct cannot be changed');
+  if (header.isDirect) return refusal('ROLE_REQUIRED', 'a direct conversation cannot be changed');
   const may = member.role === ROLE.owner || (!ownersOnly && member.role === ROLE.admin);
   if (!may)
-    return refusal('ROLE_REQUIRED', ownersOnly ? 'only owners may' : 'only owners and admins may');
+    return refusal(
+      'ROLE_REQUIRED',
+      ownersOnly ? 'only owners can do this' : 'only owners and admins can do this',
+    );
   return header.isClosed ? refusal('CONVERSATION_CLOSED', 'the conversation is closed') : undefined;
 }
 
@@ -111,7 +117,9 @@ export function staleVersion(
   const { ifVersion = 0 } = command;
   const { etag } = applying.live.header;
   if (ifVersion === 0 || ifVersion === etag) return undefined;
-  return refusal('VERSION_CONFLICT', 'it was changed meanwhile', { version: etag });
+  return refusal('VERSION_CONFLICT', 'the conversation changed since it was read', {
+    version: etag,
+  });
 }
 
 export function groupFull(membersMax: number): Refusal {

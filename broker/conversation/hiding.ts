@@ -24,9 +24,13 @@ export function applyHide(applying: Applying, { caller, sequence }: HideMessageC
     if (hidden.length >= HIDDEN_MAX)
       return refused(
         applying,
-        refusal('QUOTA_EXCEEDED', 'as many messages are hidden as may be: clear the history', {
-          hiddenMax: HIDDEN_MAX,
-        }),
+        refusal(
+          'QUOTA_EXCEEDED',
+          'the limit of hidden messages has been reached: clear the history instead',
+          {
+            hiddenMax: HIDDEN_MAX,
+          },
+        ),
       );
     mentions.dropOne(slot, sequence);
     mentions.hide(slot, sequence, countsOf(applying, row));
@@ -47,7 +51,7 @@ function messageAt({ live, targets }: Applying, sequence: number): RowView | Ref
   const row = target && new RowView(target.row);
   return row !== undefined && isMessage(row)
     ? row
-    : refusal('MESSAGE_UNKNOWN', 'there is no such message');
+    : refusal('MESSAGE_UNKNOWN', 'message not found');
 }
 
 /** Returns the row's contribution to the member's counts, excluding anything that the deleted-message list already subtracts. */

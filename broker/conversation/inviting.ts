@@ -49,9 +49,13 @@ export function applyCreateInvite(applying: Applying, command: CreateInviteComma
   if (live.header.invitationCount >= INVITATIONS_MAX && !dropOneOver(applying))
     return refused(
       applying,
-      refusal('QUOTA_EXCEEDED', 'the group has as many invitations as it may: revoke one', {
-        invitationsMax: INVITATIONS_MAX,
-      }),
+      refusal(
+        'QUOTA_EXCEEDED',
+        'the group has reached the limit of invitations: revoke one first',
+        {
+          invitationsMax: INVITATIONS_MAX,
+        },
+      ),
     );
   const limits = { usesMax, uses: 0, expireTimeMs, createTimeMs: nowMs };
   addInvitation(live, { id, secret, target, makerSlot, ...limits });
@@ -71,7 +75,7 @@ export function applyRevokeInvite(applying: Applying, command: RevokeInviteComma
   if (role !== ROLE.owner && role !== ROLE.admin && invitation.makerSlot !== slot)
     return refused(
       applying,
-      refusal('ROLE_REQUIRED', 'only who made it, owners and admins may revoke it'),
+      refusal('ROLE_REQUIRED', 'only its creator, owners and admins can revoke an invitation'),
     );
   const guests = guestsByInvitation(live).get(invitation.number) ?? [];
   dropInvitation(live, i);
@@ -156,7 +160,7 @@ function mayInvite({ header, member }: Applying['live']): boolean {
 
 function forbidsInviting({ live }: Applying): Refusal | undefined {
   if (live.header.isDirect || !mayInvite(live))
-    return refusal('ROLE_REQUIRED', 'you may not invite to this conversation');
+    return refusal('ROLE_REQUIRED', 'you are not allowed to invite users to this conversation');
   return live.header.isClosed ? closed() : undefined;
 }
 
@@ -170,16 +174,22 @@ function forbidsAccepting(
   if (invitation === undefined || (!isOpen && !sameBytes(invitation.target, caller)))
     return unknownInvite();
   if (isOver(invitation, clockMs))
-    return refusal('INVITE_EXPIRED', 'the invitation has expired or was used up');
+    return refusal('INVITE_EXPIRED', 'the invitation has expired or reached its usage limit');
   if (live.header.isClosed) return closed();
   // Below this feature level, ending a membership did not invalidate the related invitations, so check them here.
   const isStrict = settings.featureLevel >= FEATURE_LEVEL.hardening;
   const wasRemoved = wasHere && live.member.has(MEMBER_FLAG.removed);
   if (wasRemoved && (isOpen || (isStrict && invitation.uses > 0)))
-    return refusal('NOT_A_MEMBER', 'you were removed: somebody has to add or invite you');
+    return refusal(
+      'NOT_A_MEMBER',
+      'you were removed from this group: a member must add or invite you',
+    );
   live.aimMember(invitation.makerSlot);
   if (isStrict && !(live.member.isPresent && mayInvite(live)))
-    return refusal('INVITE_EXPIRED', 'its creator can no longer invite: ask for a new invitation');
+    return refusal(
+      'INVITE_EXPIRED',
+      'the creator of this invitation can no longer invite users: request a new invitation',
+    );
   const membersMax = membersMaxOf(settings, live.header.isSealed);
   return live.header.memberCount >= membersMax ? groupFull(membersMax) : undefined;
 }
@@ -196,7 +206,7 @@ function dropOneOver(applying: Applying): boolean {
 }
 
 function unknownInvite(): Refusal {
-  return refusal('INVITE_UNKNOWN', 'there is no such invitation');
+  return refusal('INVITE_UNKNOWN', 'invitation not found');
 }
 
 function closed(): Refusal {

@@ -47,7 +47,10 @@ export function applyMark(applying: Applying, command: Uint8Array): Applied {
   if (read > member.readThrough) {
     const point = completed(live, command) ?? derive(live, read);
     if (point === undefined)
-      return refused(applying, refusal('OVERLOADED', 'mark it again', { retryAfterMs: 1000 }));
+      return refused(
+        applying,
+        refusal('OVERLOADED', 'the marker was not saved: retry', { retryAfterMs: 1000 }),
+      );
     setRead(applying, point);
   } else if (!isDelivery && !isHidingNew) return { conversation, answer: registered(applying) };
   if (isDelivery) {

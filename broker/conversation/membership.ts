@@ -85,7 +85,7 @@ export function applyImportedJoin(applying: Applying, command: AddMembersCommand
   if (!live.isCreated) return refused(applying, unknownConversation());
   if (live.header.isDirect) return refused(applying, notInDirects());
   if (!isRole(role))
-    return refused(applying, refusal('BAD_FIELD', 'no such role', { field: 'role' }));
+    return refused(applying, refusal('BAD_FIELD', 'unknown role', { field: 'role' }));
   const users = distinct(command.users).filter((user) => !live.aimAt(user));
   if (users.length === 0) return unchanged(applying);
   if (live.header.isSealed) return refused(applying, unfit());
@@ -181,13 +181,13 @@ export function applySetRole(applying: Applying, command: SetRoleCommand): Appli
   const forbidden = forbidsChange(applying, caller, true) ?? staleVersion(applying, command);
   if (forbidden !== undefined) return refused(applying, forbidden);
   if (!isRole(role))
-    return refused(applying, refusal('BAD_FIELD', 'no such role', { field: 'role' }));
+    return refused(applying, refusal('BAD_FIELD', 'unknown role', { field: 'role' }));
   if (!isPresent(applying, user))
     return refused(applying, refusal('USER_UNKNOWN', 'not a member of this group'));
   live.aimAt(user);
   if (live.member.role === role) return unchanged(applying);
   if (live.member.role === ROLE.guest && live.member.invitation > 0)
-    return refused(applying, refusal('ROLE_REQUIRED', 'a guest has no account, and stays a guest'));
+    return refused(applying, refusal('ROLE_REQUIRED', "a guest's role cannot be changed"));
   // Owners may demote each other, but the last owner must promote another owner first.
   if (isLastOwner(applying)) return refused(applying, lastOwner());
   const { row, sequence } = appendMember(applying, 'role', { by: caller, role, users: [user] });
@@ -200,7 +200,7 @@ export function applySetRole(applying: Applying, command: SetRoleCommand): Appli
 function forbidsAdding(applying: Applying, role: number): Refusal | undefined {
   const { header, member } = applying.live;
   if (header.isDirect) return notInDirects();
-  if (!isRole(role)) return refusal('BAD_FIELD', 'no such role', { field: 'role' });
+  if (!isRole(role)) return refusal('BAD_FIELD', 'unknown role', { field: 'role' });
   const membersToo = (header.settings & SETTINGS_BIT.addMembersToo) !== 0;
   const mayAdd = leads(member.role) || (member.role === ROLE.member && membersToo);
   if (!mayAdd) return rolesOnly();
@@ -242,11 +242,11 @@ function isRole(role: number): boolean {
 }
 
 function rolesOnly(): Refusal {
-  return refusal('ROLE_REQUIRED', 'your role does not allow that');
+  return refusal('ROLE_REQUIRED', 'your role does not allow this action');
 }
 
 function notInDirects(): Refusal {
-  return refusal('ROLE_REQUIRED', 'a direct has its two users');
+  return refusal('ROLE_REQUIRED', 'the members of a direct conversation cannot be changed');
 }
 
 /**
@@ -258,5 +258,5 @@ function leftBefore({ live }: Applying): Answer {
 }
 
 function lastOwner(): Refusal {
-  return refusal('LAST_OWNER', 'the last owner makes another one first');
+  return refusal('LAST_OWNER', 'the last owner must appoint another owner first');
 }

@@ -23,13 +23,17 @@ export function forbidsByKeys(applying: Applying, send: SendView): Refusal | und
   if (send.has(SEND_FLAG.mlsCommit))
     return send.target === mlsEpoch
       ? undefined
-      : refusal('MLS_EPOCH_CONFLICT', 'keys or members changed meanwhile', { mlsEpoch });
+      : refusal('MLS_EPOCH_CONFLICT', 'the keys or members have changed', { mlsEpoch });
   return send.target === mlsCommit && mlsCommit === mlsEpoch
     ? undefined
-    : refusal('STALE_MLS_EPOCH', 'keys or members changed since it was sealed', {
-        mlsEpoch,
-        mlsCommit,
-      });
+    : refusal(
+        'STALE_MLS_EPOCH',
+        'the keys or members have changed since the message was encrypted',
+        {
+          mlsEpoch,
+          mlsCommit,
+        },
+      );
 }
 
 /**
@@ -49,12 +53,12 @@ function knowsSealed({ settings }: Applying): boolean {
 export function unfit(): Refusal {
   return refusal(
     'ENCRYPTION_MISMATCH',
-    'the encryption of this conversation does not allow this content',
+    'this content does not match the encryption mode of the conversation',
   );
 }
 
 export function notYet(): Refusal {
-  return refusal('FEATURE_DISABLED', 'this server does not offer this kind of content');
+  return refusal('FEATURE_DISABLED', 'this type of content is disabled on this server');
 }
 
 /** Returns the maximum group size. A commit contains data for every member, so the maximum row size limits the size of encrypted groups. */

@@ -208,13 +208,13 @@ function answerEarlier(applying: Applying, earlier: Earlier): Applied {
     case 'conflict':
       return refused(
         applying,
-        refusal('IDEMPOTENCY_CONFLICT', 'this number or key was used for other content'),
+        refusal(
+          'IDEMPOTENCY_CONFLICT',
+          'this clientSeq or key was already used for different content',
+        ),
       );
     case 'too-old':
-      return refused(
-        applying,
-        refusal('TOO_OLD', 'this number is below what the send window remembers'),
-      );
+      return refused(applying, refusal('TOO_OLD', 'this clientSeq is older than the send window'));
     case 'out-of-order':
       return refused(applying, outOfOrder(earlier.lastAccepted));
   }
@@ -251,7 +251,7 @@ function authorise(applying: Applying, send: SendView): Refusal | undefined {
   // keys would have to wait for an admin to notice.
   if (header.isSealed && send.has(SEND_FLAG.mlsCommit)) return undefined;
   if ((header.settings & SETTINGS_BIT.sendAdminsOnly) !== 0)
-    return refusal('ROLE_REQUIRED', 'only owners and admins may send here');
+    return refusal('ROLE_REQUIRED', 'only owners and admins can send messages here');
   const isMessage =
     send.bodyKind === BODY_KIND.message
       ? expiresTooEarly(applying, send) === undefined
@@ -267,7 +267,9 @@ function slowModeOf(applying: Applying): Refusal | undefined {
   // A negative value means that the clock moved backward, so the time since the last message is unknown.
   if (passedMs < 0 || passedMs >= header.slowModeMs) return undefined;
   const retryAfterMs = header.slowModeMs - passedMs;
-  return refusal('SLOW_MODE', 'slow mode: wait before the next message', { retryAfterMs });
+  return refusal('SLOW_MODE', 'slow mode is on: wait before you send another message', {
+    retryAfterMs,
+  });
 }
 
 /** Rejects a reply to a row that does not exist or that the sender is not allowed to read. The row's kind is not checked. */
@@ -287,32 +289,32 @@ function expiresTooEarly({ settings }: Applying, send: SendView): Refusal | unde
 }
 
 function noMessage(): Refusal {
-  return refusal('MESSAGE_UNKNOWN', 'there is no such message');
+  return refusal('MESSAGE_UNKNOWN', 'message not found');
 }
 
 function vetoOf(send: SendView): Refusal | undefined {
   if (!send.has(SEND_FLAG.veto)) return undefined;
   const reason = text(send.body);
   invariant(isReason(reason), 'send.veto-reason-known', { length: reason.length });
-  return refusal(reason, VETOED[reason] ?? 'refused by what lies outside the conversation');
+  return refusal(reason, VETOED[reason] ?? 'the gateway rejected the message');
 }
 
 /** The user-facing messages for gateway vetoes. */
 const VETOED: Partial<Record<Reason, string>> = {
-  USER_UNKNOWN: 'there is no such user',
+  USER_UNKNOWN: 'user not found',
   ACCOUNT_SUSPENDED: 'the sender’s account is disabled: an admin can enable it again',
-  MESSAGE_UNKNOWN: 'there is no such message that you may forward',
-  TARGET_DELETED: 'the message that is forwarded was deleted',
-  MEDIA_UNKNOWN: 'there is no such file that you may send',
-  MEDIA_NOT_READY: 'a file of this message has not arrived yet: complete its upload first',
-  FEATURE_DISABLED: 'this server does not offer this kind of content',
-  ENCRYPTION_MISMATCH: 'the encryption of this conversation does not allow this content',
+  MESSAGE_UNKNOWN: 'the message to forward was not found',
+  TARGET_DELETED: 'the message to forward was deleted',
+  MEDIA_UNKNOWN: 'the attached file was not found',
+  MEDIA_NOT_READY: 'an attached file is not fully uploaded: complete the upload first',
+  FEATURE_DISABLED: 'this type of content is disabled on this server',
+  ENCRYPTION_MISMATCH: 'this content does not match the encryption mode of the conversation',
 };
 
 function outOfOrder(lastAccepted: number): Refusal {
-  return refusal('OUT_OF_ORDER', '`after` is not the number accepted last', { lastAccepted });
+  return refusal('OUT_OF_ORDER', '`after` is not the last accepted clientSeq', { lastAccepted });
 }
 
 function blocked(): Refusal {
-  return refusal('BLOCKED', 'one of you blocks the other');
+  return refusal('BLOCKED', 'one of you has blocked the other');
 }

@@ -41,7 +41,10 @@ export function applyUpdate(applying: Applying, command: UpdateConversationComma
   if (name !== undefined && name.length > NAME_BYTES_MAX) return refused(applying, badText('name'));
   const picture = command.pictureMediaId === undefined ? undefined : utf8(command.pictureMediaId);
   if (picture !== undefined && picture.length > PICTURE_BYTES_MAX)
-    return refused(applying, refusal('BAD_ID', 'too long', { field: 'pictureMediaId' }));
+    return refused(
+      applying,
+      refusal('BAD_ID', 'the picture ID is too long', { field: 'pictureMediaId' }),
+    );
   const description = command.description === undefined ? undefined : utf8(command.description);
   if (description !== undefined && description.length > DESCRIPTION_BYTES_MAX)
     return refused(applying, badText('description'));
@@ -85,7 +88,7 @@ function forbidsUpdate(
   const forbidden = forbidsChange(applying, caller, keepMs !== undefined);
   if (forbidden !== undefined || keepMs === undefined || !live.header.isKeptByOperator)
     return forbidden;
-  return refusal('ROLE_REQUIRED', 'the operator of the server says how long messages are kept');
+  return refusal('ROLE_REQUIRED', 'the retention period is set by the server operator');
 }
 
 /** Returns whether anything changed. */

@@ -10,7 +10,7 @@ export async function atMost(
   let timer: Timer | undefined;
   const late = new Promise<void>((done) => {
     timer = timers.after(ms, () => {
-      log.warn('the stop went on without waiting for the end of this', { what });
+      log.warn('shutdown continued without waiting for this step to finish', { what });
       done();
     });
   });

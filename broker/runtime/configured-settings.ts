@@ -96,7 +96,7 @@ export class ConfiguredSettings {
     if (next === undefined) return;
     unit.shard.propose(settingsCommand(shard, next), {
       committed: () => undefined,
-      refused: (_, { reason }) => log.info('settings were refused', { shard, reason }),
+      refused: (_, { reason }) => log.info('the settings were rejected', { shard, reason }),
     });
   }
 
@@ -162,7 +162,7 @@ export class ConfiguredSettings {
 
   #differs({ membersMax, editWindowMs }: ShardSettings): void {
     this.#parts.log.warn(
-      'the cluster has other settings than this configuration; they stand until a configuration is changed',
+      'the cluster settings differ from this configuration and stay in effect until a configuration changes',
       { groupMembersMax: membersMax, editWindowMs },
     );
   }

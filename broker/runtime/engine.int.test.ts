@@ -146,7 +146,10 @@ describe('stores whose logs are on an engine', () => {
     await on.cluster.advance(2000);
     for (const replica of [1, 2, 3]) {
       assert.equal(stateOf(on, replica), 'away');
-      assert.match(await refusalOf(on, replica), /^SHARD_UNAVAILABLE: the engine that keeps/);
+      assert.match(
+        await refusalOf(on, replica),
+        /^SHARD_UNAVAILABLE: the log engine is unavailable/,
+      );
     }
     on.logs.isAway = false;
     await on.agree();
@@ -206,7 +209,7 @@ describe('stores whose logs are on an engine', () => {
     await cluster.revive(1);
     await cluster.until(() => stateOf(on, 1) === 'lost');
     await cluster.advance(12_000);
-    assert.match(await refusalOf(on, 1), /the engine that keeps/);
+    assert.match(await refusalOf(on, 1), /the log engine is unavailable/);
 
     cluster.kill(1);
     await cluster.node(1).beginEpoch(1_800_000_000, true);

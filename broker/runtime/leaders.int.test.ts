@@ -63,10 +63,10 @@ describe('operator-controlled leadership', () => {
     const [drained = 0, away = 0] = [1, 2, 3].filter((replica) => replica !== leader);
     cluster.node(drained).store.drain(true);
     await cluster.advance(100);
-    await assert.rejects(transfer(cluster, 0, drained), /is drained, away or far behind/);
+    await assert.rejects(transfer(cluster, 0, drained), /is drained, unavailable or far behind/);
     cluster.kill(away);
     await cluster.advance(2000);
-    await assert.rejects(transfer(cluster, 0, away), /is drained, away or far behind/);
+    await assert.rejects(transfer(cluster, 0, away), /is drained, unavailable or far behind/);
   });
 
   it('reports how far a leader’s followers lag', async () => {

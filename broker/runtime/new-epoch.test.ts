@@ -13,7 +13,7 @@ describe('a new epoch', () => {
     await cluster.advance(100);
     for (const replica of [2, 3, 1]) cluster.kill(replica);
     const survivor = cluster.node(1);
-    await assert.rejects(survivor.beginEpoch(EPOCH, false), /node 2 and node 3 may know messages/);
+    await assert.rejects(survivor.beginEpoch(EPOCH, false), /node 2 and node 3 may hold messages/);
     assert.deepEqual((await survivor.beginEpoch(EPOCH, true)).left, [2, 3]);
     await cluster.revive(1);
     await cluster.until(() => cluster.leaders().every((leader) => leader === 1));

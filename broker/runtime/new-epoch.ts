@@ -228,7 +228,7 @@ async function write(
 function lacks(shards: readonly number[]): ParleyError {
   return new ParleyError(
     'SHARD_UNAVAILABLE',
-    `this node does not hold ${shards.length === 1 ? 'shard' : 'shards'} ${shards.join(', ')}: recover a node that holds all of them, or, where none does, all that are left together (--survivors)`,
+    `this node does not hold ${shards.length === 1 ? 'shard' : 'shards'} ${shards.join(', ')}: recover a node that holds all shards or, if there is none, recover all remaining nodes together (--survivors)`,
   );
 }
 
@@ -241,13 +241,13 @@ function isOnEngine({ snapshot, entries }: RestoredReplica): boolean {
 function onEngine(): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    'the log engine may hold messages that this node lacks: while it answers, leave it by parley log move --to own. If it is gone for good, or has lost records, add --force',
+    'the log engine may hold messages that this node lacks: if it is reachable, run parley log move --to own. If it is permanently lost or has lost records, add --force',
   );
 }
 
 function others(left: readonly ReplicaId[]): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    `node ${left.join(' and node ')} may know messages that this one lacks: start them again if you can. If they are gone for good, or all nodes go back to this backup, add --force`,
+    `node ${left.join(' and node ')} may hold messages that this node lacks: restart them if you can. If they are permanently lost, or you are restoring all nodes from this backup, add --force`,
   );
 }

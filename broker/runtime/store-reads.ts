@@ -424,7 +424,7 @@ export class LocalStoreReads implements StoreReads {
   #at(shard: number): ReadableShard {
     const found = this.#parts.shards[shard];
     if (found === undefined)
-      throw new ParleyError('SHARD_UNAVAILABLE', 'there is no such shard', { shard });
+      throw new ParleyError('SHARD_UNAVAILABLE', 'shard not found', { shard });
     return found;
   }
 

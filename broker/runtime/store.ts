@@ -86,7 +86,7 @@ export class Store implements Metered {
     this.hotTail = new HotTail({ shards: limits.shards, bytesMax: limits.hotTailBytesMax });
     this.cache = new BlockCache(limits.blockCacheBytesMax);
     this.#stamps = new StampClock(clock, (aheadMs) =>
-      log.warn('a clock ran ahead: new messages have the present time again', { aheadMs }),
+      log.warn('a clock was ahead: new messages use the current time again', { aheadMs }),
     );
     this.#transitions = new TransitionLog({ timers, log });
     this.#places = placeShards({ ...limits, nodes: options.nodes });
@@ -112,7 +112,9 @@ export class Store implements Metered {
       spaceChanged: (isLow) => {
         this.budget.isDiskLow = isLow;
         this.#peers.isDiskLow = isLow;
-        log.warn(isLow ? 'the disk is nearly full: sends are refused' : 'the disk has room again');
+        log.warn(
+          isLow ? 'the disk is nearly full: sends are rejected' : 'the disk has free space again',
+        );
       },
     });
     this.engines = new EngineLines({
@@ -477,7 +479,7 @@ export class Store implements Metered {
     if (this.#isFatal || (this.#isClosing && what !== 'wal')) return;
     this.#isFatal = true;
     const cause: ParleyError = toParleyError(error);
-    this.options.log.error('the store cannot go on', { task: what, cause: String(error) });
+    this.options.log.error('the store cannot continue', { task: what, cause: String(error) });
     this.loop.stop();
     if (this.#isClosing) this.#failure = cause;
     else this.options.fatal(cause);

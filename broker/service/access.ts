@@ -55,5 +55,5 @@ function shownTo(view: ConversationView, user: Uint8Array): Pick<MyView, 'histor
 }
 
 export function conversationUnknown(): ParleyError {
-  return new ParleyError('CONVERSATION_UNKNOWN', 'there is no such conversation that you may see');
+  return new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
 }

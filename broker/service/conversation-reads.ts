@@ -251,6 +251,6 @@ async function recentMessages(
 /** Splits a list of raw ids. */
 function splitIds(bytes: Uint8Array): Uint8Array[] {
   if (bytes.length % 16 !== 0)
-    throw new ParleyError('MALFORMED', 'a list of ids has a broken length');
+    throw new ParleyError('MALFORMED', 'an ID list has an invalid length');
   return Array.from({ length: bytes.length / 16 }, (_, i) => bytes.subarray(i * 16, i * 16 + 16));
 }

@@ -69,7 +69,7 @@ export async function invite(
       request.secret.length > 0 ? sameBytes(secret, request.secret) : sameBytes(id, request.invite),
     );
   if (view === undefined || found === undefined)
-    throw new ParleyError('INVITE_UNKNOWN', 'there is no such invitation');
+    throw new ParleyError('INVITE_UNKNOWN', 'invitation not found');
   const { usesMax, uses, expireTimeMs, guests, maker, target } = found;
   const role = view.me(maker)?.role;
   const mayStillInvite = role !== undefined && roleMayInvite(role, view.settings.addMembersToo);
@@ -103,6 +103,6 @@ export async function level(
   const { raw } = nameOf(request.conversationId, caller);
   const index = await reads.readIndex(reads.shardOf(raw));
   if (reads.featureLevel(raw) < request.level)
-    throw new ParleyError('FEATURE_DISABLED', 'the upgrade of this server is not finished');
+    throw new ParleyError('FEATURE_DISABLED', 'the server upgrade has not finished');
   return { response: {}, index };
 }

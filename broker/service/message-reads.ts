@@ -59,11 +59,13 @@ export async function listMessages(
   );
   const negative = modes.find(([, n = 0]) => n < 0);
   if (negative !== undefined)
-    throw new ParleyError('BAD_FIELD', `${negative[0]} is negative`, { field: negative[0] });
+    throw new ParleyError('BAD_FIELD', `${negative[0]} must not be negative`, {
+      field: negative[0],
+    });
   if (modes.length > 1)
     throw new ParleyError(
       'BAD_FIELD',
-      'give at most one of before, after, around, atTimeMs, sequence',
+      'set at most one of before, after, around, atTimeMs, sequence',
       { field: 'before' },
     );
   const readable = await openReadable(asked, request.conversationId);
@@ -124,7 +126,7 @@ export async function oneMessage(
   const isReadable = sequence >= at.first && sequence <= at.head && !at.hidden.has(sequence);
   const row = isReadable ? await rowAt(reads, at.raw, sequence) : undefined;
   if (row === undefined || !standsInTimeline(new RowView(row.row)))
-    throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message that you may see', {
+    throw new ParleyError('MESSAGE_UNKNOWN', 'message not found', {
       sequence,
     });
   return row;
@@ -308,10 +310,14 @@ export function cursorSequence(
   const before = at.first - 1;
   if (cursor === undefined || (cursor.epoch === 0 && cursor.sequence === 0)) return before;
   if (cursor.epoch !== epoch || cursor.sequence < before)
-    throw new ParleyError('CURSOR_TRUNCATED', 'the cursor is void: ask without one', {
-      epoch,
-      first: at.first,
-    });
+    throw new ParleyError(
+      'CURSOR_TRUNCATED',
+      'the cursor is no longer valid: retry without a cursor',
+      {
+        epoch,
+        first: at.first,
+      },
+    );
   return Math.min(cursor.sequence, at.head);
 }
 
@@ -321,7 +327,7 @@ export async function listReceipts(
 ): Promise<Read<ListReceiptsResponse>> {
   const readable = await openReadable(asked, request.conversationId);
   if (readable === undefined)
-    throw new ParleyError('MESSAGE_UNKNOWN', 'nothing was written here yet');
+    throw new ParleyError('MESSAGE_UNKNOWN', 'the conversation has no messages yet');
   const standing = await oneMessage(asked.reads, readable, request.sequence);
   const sender = new RowView(standing.row).sender;
   // Fetch the view again, because the await above invalidated it.

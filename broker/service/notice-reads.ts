@@ -37,7 +37,8 @@ export async function notices(
   const { reads } = asked;
   const shards = new Set(conversations.map(({ conversation }) => reads.shardOf(conversation)));
   const [shard = 0, ...others] = shards;
-  if (others.length > 0) throw new ParleyError('BAD_FIELD', 'the conversations are of two shards');
+  if (others.length > 0)
+    throw new ParleyError('BAD_FIELD', 'the conversations belong to different shards');
   const index = await reads.readIndex(shard);
   const found: Sparse<Notice>[] = [];
   let answered = 0;

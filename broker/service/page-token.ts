@@ -25,7 +25,7 @@ export function decodePageToken(text: string, question: Question, placeBytes: nu
   const isWhole = bytes.length === HEAD_BYTES + placeBytes && bytes[0] === VERSION;
   const input = new ByteReader(bytes, 1);
   if (!isWhole || input.u32() !== hashOf(question))
-    throw new ParleyError('BAD_PAGE_TOKEN', 'the page token is not of this list', {
+    throw new ParleyError('BAD_PAGE_TOKEN', 'the page token does not belong to this list', {
       field: 'pageToken',
     });
   return input.rest();

@@ -51,7 +51,7 @@ class QueryService {
   async answer(method: number, caller: Caller, request: Uint8Array): Promise<QueryResult> {
     const handler = this.#handlers.get(method as QueryNumber);
     if (handler === undefined)
-      throw new ParleyError('PROTOCOL_UNSUPPORTED', `this broker does not know query ${method}`);
+      throw new ParleyError('PROTOCOL_UNSUPPORTED', `this broker does not support query ${method}`);
     return handler({ reads: this.#reads, caller }, request);
   }
 }

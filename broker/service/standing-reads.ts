@@ -173,7 +173,7 @@ function lowest(
 
 /** Only the server itself can send a zero ID, because gateways fill in the signed-in user's ID. */
 export function onlyTheServer({ caller }: Asked): void {
-  if (!isZero(caller.user)) throw new ParleyError('PROTOCOL_UNSUPPORTED', 'no such question');
+  if (!isZero(caller.user)) throw new ParleyError('PROTOCOL_UNSUPPORTED', 'unsupported query');
 }
 
 function joined(ids: readonly Uint8Array[]): Uint8Array {

@@ -85,7 +85,7 @@ export function clientFrame({ call, send, ...frame }: Json): ClientFrame {
   if (call === undefined) return message;
   const { method: name, request } = call as { method: string; request: Json };
   const method = METHODS.get(name);
-  if (method === undefined) throw new TypeError(`there is no method ${name}`);
+  if (method === undefined) throw new TypeError(`unknown method ${name}`);
   const bytes = toBinary(method.input, messageOf(method.input, request));
   message.call = create(CallSchema, { method: name, request: bytes });
   return message;

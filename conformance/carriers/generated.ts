@@ -162,7 +162,7 @@ class Following {
   }
 
   cut(): void {
-    this.#end(1006, 'the client left');
+    this.#end(1006, 'the client disconnected');
   }
 
   #end(code: number, reason: string): void {

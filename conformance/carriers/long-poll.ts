@@ -53,7 +53,7 @@ function open(url: string, { first, token, listener }: Opening): Line {
     }
   };
   follow().catch(failed);
-  return { send: (frame) => uplink.send(frame), cut: () => end(1006, 'the client left') };
+  return { send: (frame) => uplink.send(frame), cut: () => end(1006, 'the client disconnected') };
 }
 
 class Refused extends Error {

@@ -16,7 +16,7 @@ import { SENDING } from './sending.ts';
 const LATER: readonly LaterCase[] = [
   {
     number: 60,
-    title: 'consumer dies before commit -> same events, ordered per key',
+    title: 'consumer dies before commit -> same events redelivered, ordered per key',
     feature: 'events',
   },
 ];
@@ -24,25 +24,25 @@ const LATER: readonly LaterCase[] = [
 const OUTSIDE: readonly OutsideCase[] = [
   {
     number: 5,
-    title: 'commit, kill -9 all nodes -> row there',
-    needs: 'somebody who kills the server: npm run nemesis',
+    title: 'commit, then kill -9 on all nodes -> the row survives',
+    needs: 'a way to kill the server: npm run nemesis',
   },
   {
     number: 30,
-    title: 'stalled reader -> gaps or 4002, later complete, others fine',
-    needs: 'megabytes for each transport: npm run test:all -- tests/system',
+    title: 'stalled reader -> gaps or 4002, catches up later; other clients unaffected',
+    needs: 'megabytes of traffic per transport: npm run test:all -- tests/system',
   },
   {
     number: 31,
-    title: 'drain under load -> no send fails or doubles',
-    needs: 'an operator who drains the node: npm run test:all -- tests/cluster',
+    title: 'drain under load -> no send fails or is duplicated',
+    needs: 'a way to drain the node: npm run test:all -- tests/cluster',
   },
   {
     number: 62,
     title:
-      'broker.v1 publish and subscribe, node dies -> commits in order, every row from the cursor on',
+      'node dies during broker.v1 publish and subscribe -> commits in order, every row after the cursor',
     needs:
-      "a service's token and somebody who kills the node: npm run test:all -- tests/system tests/cluster",
+      'a service token and a way to kill the node: npm run test:all -- tests/system tests/cluster',
   },
 ];
 

@@ -31,7 +31,7 @@ async function refusedText(speaker: Speaker, to: string, body: Json): Promise<st
 export const CONTENT: readonly Case[] = [
   {
     number: 14,
-    title: '8,000 code points ok; 8,001 BAD_TEXT; 65 KiB PAYLOAD_TOO_LARGE',
+    title: '8,000 code points -> accepted; 8,001 -> BAD_TEXT; 65 KiB -> PAYLOAD_TOO_LARGE',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId: to } = await ann.group([]);
@@ -60,7 +60,7 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 16,
-    title: 'unknown field -> UNKNOWN_FIELD and path, no row',
+    title: 'unknown field -> UNKNOWN_FIELD with its path, no row written',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId: to } = await ann.group([]);
@@ -73,7 +73,8 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 33,
-    title: 'offline: edit, delete, 50 reactions on a third -> changed[] = 3',
+    title:
+      'one edit, one deletion and 50 reactions to a third message while offline -> 3 entries in changed[]',
     async judge(stage) {
       stage.needsFeatures('edit', 'delete', 'reactions');
       const [ann, bob] = await two(stage.people(2));
@@ -93,7 +94,7 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 34,
-    title: 'change and page in either order -> same state',
+    title: 'a change and a page applied in either order -> same state',
     async judge(stage) {
       stage.needsFeatures('edit', 'delete');
       const [ann, bob] = await two(stage.people(2));
@@ -122,8 +123,9 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 35,
-    title: "edit: another's ROLE_REQUIRED; late EDIT_WINDOW_PASSED; deleted TARGET_DELETED",
-    untried: 'the late edit: it is late after 48 hours',
+    title:
+      'edit by another user -> ROLE_REQUIRED; too late -> EDIT_WINDOW_PASSED; after deletion -> TARGET_DELETED',
+    untried: 'the late edit, because the edit window is 48 hours',
     async judge(stage) {
       stage.needsFeatures('edit', 'delete');
       const [ann, bob] = await two(stage.people(2));
@@ -138,8 +140,8 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 36,
-    title: 'deleted -> gone from List, Search, media; sequence kept',
-    untried: 'files of the message',
+    title: 'message deleted -> removed from List, Search and media; sequence kept',
+    untried: 'the attachments of the message',
     async judge(stage) {
       stage.needsFeatures('delete');
       const [ann, bob] = await two(stage.people(2));
@@ -160,7 +162,7 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 37,
-    title: 'reaction twice -> one row, same sequence',
+    title: 'same reaction sent twice -> one row, same sequence',
     async judge(stage) {
       stage.needsFeatures('reactions');
       const [ann, bob] = await two(stage.people(2));
@@ -182,7 +184,7 @@ export const CONTENT: readonly Case[] = [
   },
   {
     number: 56,
-    title: 'stale If-Match -> 412, unchanged; If-None-Match 304',
+    title: 'stale If-Match -> 412, unchanged; matching If-None-Match -> 304',
     async judge(stage) {
       const [ann] = await two(stage.people(2));
       const { conversationId, etag } = await ann.group([]);

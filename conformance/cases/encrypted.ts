@@ -37,7 +37,7 @@ async function founded(ann: Speaker, bob: Speaker): Promise<string> {
 export const ENCRYPTED: readonly Case[] = [
   {
     number: 53,
-    title: 'two MLS commits, one epoch -> MLS_EPOCH_CONFLICT for one',
+    title: 'two MLS commits in one epoch -> MLS_EPOCH_CONFLICT for one',
     async judge(stage) {
       stage.needsFeatures('encryption');
       const [ann, bob] = await two(stage.people(2));
@@ -59,8 +59,9 @@ export const ENCRYPTED: readonly Case[] = [
   },
   {
     number: 54,
-    title: 'plain text under mls -> ENCRYPTION_MISMATCH; push has no text or name',
-    untried: 'what notifications say: the platforms are told, and no client',
+    title:
+      'plaintext in an MLS conversation -> ENCRYPTION_MISMATCH; notifications contain no text or name',
+    untried: 'notification content, which goes to the push providers and not to clients',
     async judge(stage) {
       stage.needsFeatures('encryption');
       const [ann, bob] = await two(stage.people(2));

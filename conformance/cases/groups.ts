@@ -59,7 +59,7 @@ function said(to: string, body: Json): Json {
 export const GROUPS: readonly Case[] = [
   {
     number: 50,
-    title: 'usesMax 1, two accept -> one joins',
+    title: 'two users accept an invitation with usesMax 1 -> only one joins',
     async judge(stage) {
       stage.needsFeatures('invites');
       const [ann, bob, cid] = await three(stage.people(3));
@@ -78,7 +78,8 @@ export const GROUPS: readonly Case[] = [
   },
   {
     number: 63,
-    title: 'guest by link -> in that group alone, else SCOPE_REQUIRED; link revoked -> signed out',
+    title:
+      'guest joins by link -> access to that group only, otherwise SCOPE_REQUIRED; link revoked -> signed out',
     async judge(stage) {
       stage.needsFeatures('invites', 'guests');
       const [ann, bob] = await two(stage.people(2));
@@ -112,7 +113,8 @@ export const GROUPS: readonly Case[] = [
   },
   {
     number: 64,
-    title: 'hidden or cleared by one -> in no answer to that user; others see it as before',
+    title:
+      'user hides or clears messages -> omitted from all responses to that user; others unaffected',
     async judge(stage) {
       stage.needsFeatures('hide');
       const [ann, bob] = await two(stage.people(2));
@@ -143,10 +145,10 @@ export const GROUPS: readonly Case[] = [
   },
   {
     number: 65,
-    title: 'switched off -> FEATURE_DISABLED, and not among the features',
+    title: 'feature disabled -> FEATURE_DISABLED, and not listed in features',
     async judge(stage) {
       const off = Object.keys(SWITCHED).filter((name) => !stage.offers(name));
-      if (off.length === 0) throw new Needs('an operator who switches something off');
+      if (off.length === 0) throw new Needs('a server with a disabled feature');
       const ann = await one(stage.people(1));
       const { conversationId } = await ann.say(`direct:${ann.userId}`, 'a note');
       await ann.say(conversationId, 'another');

@@ -37,7 +37,8 @@ function endedWith({ code, reason }: Ended, wanted: string, wantedCode: number):
 }
 
 function needsFreeStart(stage: Stage): void {
-  if (!stage.carrier.hasFreeStart) throw new NotOnCarrier('a connection comes to be by its hello');
+  if (!stage.carrier.hasFreeStart)
+    throw new NotOnCarrier('this transport opens a connection with its hello');
 }
 
 /** Builds the request that a device sends to resume from where a previous connection ended. */
@@ -49,7 +50,7 @@ function resumeFrom(before: Connection, conversationId: string, sequence: number
 export const LIVING: readonly Case[] = [
   {
     number: 20,
-    title: 'no hello 5 s -> 4007',
+    title: 'no hello within 5 s -> 4007',
     async judge(stage) {
       needsFreeStart(stage);
       const ann = await one(stage.people(1));
@@ -58,7 +59,7 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 21,
-    title: 'bad or early frame -> 4500',
+    title: 'invalid frame, or frame before hello -> 4500',
     async judge(stage) {
       needsFreeStart(stage);
       const ann = await one(stage.people(1));
@@ -79,7 +80,7 @@ export const LIVING: readonly Case[] = [
       const { expiresInMs, refreshToken } = ann.account;
       if (expiresInMs > TOKEN_MS_MAX)
         throw new Needs(
-          `access tokens that live at most ${TOKEN_MS_MAX / 1000} s; here it is ${expiresInMs / 1000} s`,
+          `access tokens that expire within ${TOKEN_MS_MAX / 1000} s; the server's expire in ${expiresInMs / 1000} s`,
         );
       const live = await ann.online();
       const { conversationId } = await bob.group([ann]);
@@ -98,7 +99,7 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 23,
-    title: 'device connects twice -> first 4505',
+    title: 'device connects twice -> first connection closed with 4505',
     async judge(stage) {
       stage.needsLive();
       const ann = await one(stage.people(1));
@@ -112,7 +113,8 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 24,
-    title: 'own other device gets body, sender a stub, both dense',
+    title:
+      "message sent -> sender's other device gets the body, the sending device a stub, both without gaps",
     async judge(stage) {
       stage.needsLive();
       const [ann, bob] = await two(stage.people(2));
@@ -131,9 +133,8 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 25,
-    title: 'node dies -> resume elsewhere, nothing lost or twice',
-    untried:
-      'the death of the node: its connection is cut, and the device goes on at the other node',
+    title: 'node dies -> resume on another node, nothing lost or duplicated',
+    untried: 'the node failure: the case closes the connection and resumes on the other node',
     async judge(stage) {
       stage.needsLive();
       const there = stage.elsewhere();
@@ -142,7 +143,7 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 26,
-    title: 'WebSocket, long-poll, Stream switched mid-traffic -> same',
+    title: 'switch between WebSocket, long-poll and Stream under traffic -> same result',
     async judge(stage) {
       stage.needsLive();
       const all = stage.server.carriers.filter(({ open }) => open !== undefined);
@@ -152,9 +153,10 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 27,
-    title: 'poll answer lost, same `after` -> same frames',
+    title: 'poll response lost, retried with the same `after` -> same frames',
     async judge(stage) {
-      if (stage.carrier.name !== 'long-poll') throw new NotOnCarrier('frames come by themselves');
+      if (stage.carrier.name !== 'long-poll')
+        throw new NotOnCarrier('this transport pushes frames without polling');
       const ann = await one(stage.people(1));
       const post = async (path: string, body: Json): Promise<Json> =>
         (await stage.http({ line: `POST /v1/session:${path}`, token: ann.token, body })).body;
@@ -173,8 +175,9 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 28,
-    title: 'resume after 31 d -> resumed:false, gap, full list',
-    untried: 'the 31 days: the token is one that the server cannot read, which it treats alike',
+    title: 'resume after 31 days -> resumed:false, gap, full list',
+    untried:
+      'the 31-day wait: the case uses an unreadable token, which the server treats the same way',
     async judge(stage) {
       stage.needsLive();
       const ann = await one(stage.people(1));
@@ -186,7 +189,7 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 29,
-    title: '1,000 missed -> gap; SyncConversation completes',
+    title: '1,000 messages missed -> gap; SyncConversation fills it',
     async judge(stage) {
       stage.needsLive();
       const [ann, bob] = await two(stage.people(2));
@@ -219,7 +222,7 @@ export const LIVING: readonly Case[] = [
   },
   {
     number: 32,
-    title: 'session revoked -> 4502 in 2 s, 401',
+    title: 'session revoked -> 4502 within 2 s, then 401',
     async judge(stage) {
       const [ann] = await two(stage.people(2));
       const lost = await stage.device(ann);

@@ -11,7 +11,7 @@ const { create, openParts, complete } = MediaService.method;
 export const MEDIA: readonly Case[] = [
   {
     number: 59,
-    title: 'bad or expired media URL -> 403; upload resumes per part',
+    title: 'invalid or expired media URL -> 403; uploads resume per part',
     async judge(stage) {
       stage.needsFeatures('media');
       const ann = await one(stage.people(1));
@@ -25,7 +25,7 @@ export const MEDIA: readonly Case[] = [
       const urlOf = (link: string): URL => new URL(link, stage.server.url);
       const put = async (upload: Plain<Upload>, number: number): Promise<void> => {
         const link = upload.parts.find((part) => part.number === number);
-        assert.ok(link !== undefined, `no link for part ${number}`);
+        assert.ok(link !== undefined, `no upload URL for part ${number}`);
         const headers = Object.fromEntries(link.headers.map(({ name, value }) => [name, value]));
         const body = content[number - 1] ?? Buffer.alloc(0);
         const answer = await fetch(urlOf(link.url), { method: 'PUT', headers, body });
@@ -38,7 +38,7 @@ export const MEDIA: readonly Case[] = [
       assert.deepEqual(
         rest.parts.map(({ number }) => number),
         [1],
-        'what has arrived is not wanted again',
+        'parts that were received must not be requested again',
       );
       await put(rest, 1);
       const { url } = await ann.do(complete, { mediaId });

@@ -35,7 +35,7 @@ async function marksOf(who: Speaker, { conversationId }: Place): Promise<number[
 export const MEMBERS: readonly Case[] = [
   {
     number: 43,
-    title: 'read on phone -> laptop unread 0, live and restarted',
+    title: 'read on phone -> laptop shows 0 unread, live and after a restart',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const group = await bob.group([ann]);
@@ -49,7 +49,7 @@ export const MEMBERS: readonly Case[] = [
       await live?.until(
         ({ receipts }) =>
           receipts?.conversationId === conversationId && receipts.me?.readThrough === sequence,
-        'the own read mark',
+        "the user's own read marker",
       );
       const restarted = await stage.device(ann);
       for (const device of [laptop, restarted])
@@ -58,7 +58,8 @@ export const MEMBERS: readonly Case[] = [
   },
   {
     number: 44,
-    title: 'peer offline, connects, opens -> stored, delivered, read live',
+    title:
+      'offline peer connects, then opens the chat -> stored, delivered and read receipts arrive live',
     async judge(stage) {
       stage.needsLive();
       const [ann, bob] = await two(stage.strangers(2));
@@ -73,14 +74,14 @@ export const MEMBERS: readonly Case[] = [
         await mark(bob, kind, at, sequence);
         await live.until(
           ({ receipts }) => receipts?.peer?.[`${kind}Through`] === sequence,
-          `${kind} at the sender`,
+          `the sender's ${kind} receipt`,
         );
       }
     },
   },
   {
     number: 45,
-    title: 'older receipt -> no fall; above head -> clamped',
+    title: 'older receipt -> marker does not decrease; receipt above head -> clamped',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const group = await bob.group([ann]);
@@ -94,8 +95,9 @@ export const MEMBERS: readonly Case[] = [
   },
   {
     number: 46,
-    title: '50 members, 30 online -> counts exact',
-    untried: 'the numbers: there are 6 members, of whom 3 have read and one more has received',
+    title: '50 members, 30 online -> exact receipt counts',
+    untried:
+      'the full size: the case uses 6 members, of whom 3 have read the message and one more has received it',
     async judge(stage) {
       stage.needsFeatures('receipts');
       const [ann, ...others] = await stage.people(6);
@@ -111,9 +113,9 @@ export const MEMBERS: readonly Case[] = [
   },
   {
     number: 47,
-    title: 'reads hidden -> neither side sees',
+    title: 'read receipts hidden -> neither side sees them',
     untried:
-      'whoever hides reads before having read anything there: the setting counts from the next mark on',
+      'hiding read receipts before reading anything in the conversation: the setting applies from the next marker',
     async judge(stage) {
       stage.needsFeatures('receipts');
       const [ann, bob] = await two(stage.strangers(2));
@@ -133,12 +135,14 @@ export const MEMBERS: readonly Case[] = [
   },
   {
     number: 48,
-    title: '500th joins; 501st GROUP_FULL; two race for last place -> one',
+    title: '500th member joins; 501st -> GROUP_FULL; two race for the last place -> one joins',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId, membersMax } = await ann.group([]);
       if (membersMax > GROUP_MAX)
-        throw new Needs(`groups of at most ${GROUP_MAX}; here it is ${membersMax}`);
+        throw new Needs(
+          `a group size limit of at most ${GROUP_MAX}; the server's is ${membersMax}`,
+        );
       const others = await stage.people(membersMax);
       const ids = others.map(({ userId }) => userId);
       await ann.do(addMembers, { conversationId, userIds: ids.slice(2) });
@@ -154,7 +158,7 @@ export const MEMBERS: readonly Case[] = [
   },
   {
     number: 49,
-    title: 'removed under traffic -> nothing after that row; send NOT_A_MEMBER',
+    title: 'member removed under traffic -> receives nothing after that row; send -> NOT_A_MEMBER',
     async judge(stage) {
       const [ann, bob, cid] = await three(stage.people(3));
       const { conversationId } = await ann.group([bob, cid]);
@@ -177,7 +181,7 @@ export const MEMBERS: readonly Case[] = [
   },
   {
     number: 51,
-    title: 'typing -> focus only, ends in 6 s',
+    title: 'typing -> sent only to focused clients, expires within 6 s',
     async judge(stage) {
       stage.needsFeatures('typing');
       stage.needsLive();
@@ -190,7 +194,7 @@ export const MEMBERS: readonly Case[] = [
         frame.typing?.conversationId === conversationId && frame.typing.state === state;
       const began = await b.until(typing('typing'), 'typing');
       assert.equal(began.typing?.userId, ann.userId);
-      await b.until(typing('stopped'), 'the end of typing', TYPING_MS + 2000);
+      await b.until(typing('stopped'), 'the typing indicator to stop', TYPING_MS + 2000);
       assert.ok(!c.frames.some((frame) => frame.typing !== undefined));
     },
   },

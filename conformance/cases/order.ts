@@ -38,7 +38,7 @@ async function listed(
 export const ORDER: readonly Case[] = [
   {
     number: 17,
-    title: '8 senders x 100 -> pushes, List, ListRows alike 1..n',
+    title: '8 senders x 100 messages -> pushes, List and ListRows agree on 1..n',
     async judge(stage) {
       const [owner, ...senders] = await stage.people(1 + SENDERS);
       assert.ok(owner !== undefined);
@@ -72,7 +72,7 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 18,
-    title: 'A commits, then B sends -> larger sequence, time not less',
+    title: 'A commits, then B sends -> higher sequence, time does not decrease',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const { conversationId: to } = await ann.group([bob]);
@@ -86,7 +86,7 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 19,
-    title: 'commit, read on another node -> seen',
+    title: 'commit, then read on another node -> visible',
     async judge(stage) {
       const there = stage.elsewhere();
       const [ann, bob] = await two(stage.people(2));
@@ -100,8 +100,8 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 38,
-    title: '3 of 10,000 conversations changed -> these, none missed',
-    untried: 'the 10,000: there are 25',
+    title: '3 of 10,000 conversations changed -> exactly these are returned',
+    untried: 'the full size: the case uses 25 conversations',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const groups = await Promise.all(range(1, 25).map(() => ann.group([])));
@@ -116,7 +116,7 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 39,
-    title: 'changed while paging -> in the next delta',
+    title: 'conversation changed while paging -> included in the next delta',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const groups: string[] = [];
@@ -136,7 +136,7 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 40,
-    title: 'List around, before, after, at time -> no hole or overlap',
+    title: 'List around, before, after or at a time -> no gap or overlap',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId } = await ann.group([]);
@@ -160,8 +160,8 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 41,
-    title: 'joined at 500, from_join -> 1-499 invisible everywhere',
-    untried: 'the number: the member joins at 6',
+    title: 'joined at 500 with from_join -> 1-499 invisible everywhere',
+    untried: 'the full size: the member joins at 6',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const { conversationId } = await ann.group([], { settings: { history: 'from_join' } });
@@ -183,7 +183,7 @@ export const ORDER: readonly Case[] = [
   },
   {
     number: 42,
-    title: 'cursor of another epoch -> CURSOR_TRUNCATED{epoch first}',
+    title: 'cursor from another epoch -> CURSOR_TRUNCATED with epoch and first',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId, epoch } = await ann.group([]);

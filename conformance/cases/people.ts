@@ -22,7 +22,7 @@ const SOON_MS = 10_000;
 function needs(stage: Stage, ...wanted: readonly string[]): void {
   const { features } = stage.server.meta;
   const missing = wanted.find((name) => !Array.isArray(features) || !features.includes(name));
-  if (missing !== undefined) throw new Needs(`a server that offers ${missing}`);
+  if (missing !== undefined) throw new Needs(`a server that supports ${missing}`);
 }
 
 async function set(speaker: Speaker, other: Speaker, state: string): Promise<void> {
@@ -47,7 +47,8 @@ function told(watcher: Connection, userId: string, status: string): Promise<unkn
 export const PEOPLE: readonly Case[] = [
   {
     number: 66,
-    title: 'either of a direct blocks -> BLOCKED both ways, but for deletes; lifted -> both write',
+    title:
+      'one user blocks the other in a DM -> BLOCKED both ways, except deletions; unblocked -> both can send',
     async judge(stage) {
       needs(stage, 'contacts');
       const [ann, bob] = await two(stage.strangers(2));
@@ -71,7 +72,7 @@ export const PEOPLE: readonly Case[] = [
   },
   {
     number: 67,
-    title: 'who is blocked -> sees no typing, the other offline, and receipts that stand still',
+    title: 'blocked user -> sees no typing, sees the blocker as offline, gets no new receipts',
     async judge(stage) {
       stage.needsLive();
       needs(stage, 'contacts', 'presence', 'typing');
@@ -99,7 +100,8 @@ export const PEOPLE: readonly Case[] = [
   },
   {
     number: 68,
-    title: 'contact set on one device -> the other hears it; who was away asks for what changed',
+    title:
+      'contact set on one device -> the other is notified; an offline device fetches the changes',
     async judge(stage) {
       needs(stage, 'contacts');
       const [ann, bob, cid] = await three(stage.strangers(3));
@@ -115,7 +117,7 @@ export const PEOPLE: readonly Case[] = [
       await set(ann, bob, 'none');
       await live?.until(
         ({ contacts }) => contacts?.items.some(({ userId }) => userId === cid.userId) === true,
-        'the word of a new contact',
+        'the new contact notification',
         SOON_MS,
       );
       const next = await laptop.do(listContacts, { since: first.syncToken });
@@ -125,7 +127,8 @@ export const PEOPLE: readonly Case[] = [
   },
   {
     number: 69,
-    title: 'last seen for contacts -> friends see it, strangers and who is blocked do not',
+    title:
+      'last seen limited to contacts -> visible to friends, but not to strangers or blocked users',
     async judge(stage) {
       needs(stage, 'contacts');
       const [ann, bob, cid] = await three(stage.strangers(3));
@@ -144,7 +147,8 @@ export const PEOPLE: readonly Case[] = [
   },
   {
     number: 70,
-    title: 'name changed -> who looks at the user is told in seconds, and reads the new one',
+    title:
+      'name changed -> clients watching the user are notified within seconds and read the new name',
     async judge(stage) {
       stage.needsLive();
       needs(stage, 'presence', 'profiles');
@@ -153,12 +157,15 @@ export const PEOPLE: readonly Case[] = [
       await watcher.say(`direct:${ann.userId}`, 'who are you?');
       await watcher.ask({ focus: { users: [ann.userId] } });
       const isAnn = (user: { userId: string }): boolean => user.userId === ann.userId;
-      await watcher.until(({ presence }) => presence?.users.some(isAnn) === true, 'a word of her');
+      await watcher.until(
+        ({ presence }) => presence?.users.some(isAnn) === true,
+        "the user's presence",
+      );
       const { updateTimeMs } = await ann.do(updateMe, { user: { displayName: 'Ann the Second' } });
       await watcher.until(
         ({ presence }) =>
           presence?.users.some((user) => isAnn(user) && user.updateTimeMs >= updateTimeMs) === true,
-        'the word of a new name',
+        'the name change notification',
         SOON_MS,
       );
       const { displayName } = await bob.do(get, { userId: ann.userId });
@@ -167,7 +174,8 @@ export const PEOPLE: readonly Case[] = [
   },
   {
     number: 71,
-    title: 'message reported -> same name, same report; not one’s own, deleted or unread ones',
+    title:
+      'message reported twice with one requestId -> same report; own, deleted or unreadable messages rejected',
     async judge(stage) {
       needs(stage, 'reports');
       const [ann, bob, cid] = await three(stage.people(3));

@@ -9,7 +9,7 @@ const OFFLINE_MS = 62_000;
 export const PRESENCE: readonly Case[] = [
   {
     number: 52,
-    title: 'client killed -> offline in 62 s; online in 2 s',
+    title: 'client killed -> offline within 62 s; connected -> online within 2 s',
     async judge(stage) {
       stage.needsLive();
       stage.needsFeatures('presence');

@@ -23,10 +23,10 @@ const REVOKED_MS_MAX = 2000;
 export const REQUESTS: readonly Case[] = [
   {
     number: 55,
-    title: 'each alias -> documented body, equal to the resource',
-    untried: 'aliases of notifications, which are for services',
+    title: 'each alias -> documented body that matches the resource',
+    untried: 'the notification aliases, which are only for services',
     async judge(stage) {
-      stage.needsHttp('the plain API is HTTP alone');
+      stage.needsHttp('the plain API is only available over HTTP');
       const [ann, bob] = await two(stage.people(2));
       const ask = async (line: string, body?: Json): Promise<Json> => {
         const reply = await stage.http({ line, token: ann.token, ...(body && { body }) });
@@ -65,17 +65,17 @@ export const REQUESTS: readonly Case[] = [
   },
   {
     number: 57,
-    title: '601st call in 60 s -> 429, Retry-After; later ok',
+    title: '601st call in 60 s -> 429 with Retry-After; later calls succeed',
     async judge(stage) {
-      stage.needsHttp('the limit and its headers are those of HTTP');
+      stage.needsHttp('the rate limit and its headers are specific to HTTP');
       const ann = await one(stage.strangers(1));
       const request = { line: 'GET /v1/users/me', token: ann.token };
       const policy = (await stage.http(request)).headers.get('ratelimit-policy') ?? '';
       const limit = Number(/q=(\d+)/.exec(policy)?.[1]);
-      assert.ok(limit > 0, `RateLimit-Policy says ${policy}`);
+      assert.ok(limit > 0, `RateLimit-Policy is ${policy}`);
       if (limit > REQUESTS_MAX)
         throw new Needs(
-          `a limit of at most ${REQUESTS_MAX} requests a minute; here it is ${limit}`,
+          `a limit of at most ${REQUESTS_MAX} requests per minute; the server's is ${limit}`,
         );
       for (let asked = 1; asked < 2 * limit; asked += AT_ONCE) {
         const replies = await Promise.all(
@@ -95,13 +95,13 @@ export const REQUESTS: readonly Case[] = [
         assert.equal((await stage.http({ ...request, token })).status, 200);
         return;
       }
-      assert.fail(`${2 * limit} requests were all answered`);
+      assert.fail(`none of ${2 * limit} requests was rate limited`);
     },
   },
   {
     number: 58,
     title:
-      'refresh answer lost -> the old token works until its successor was used; after that -> family revoked',
+      'refresh response lost -> old token works until its successor is used; reuse after that -> family revoked',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { account } = await stage.device(ann);
@@ -125,8 +125,8 @@ export const REQUESTS: readonly Case[] = [
   },
   {
     number: 61,
-    title: 'every reason of 8 -> same on all carriers',
-    untried: 'reasons that the other cases meet, and those of faults of the server',
+    title: 'each error reason -> same on all transports',
+    untried: 'reasons that other cases cover, and reasons for server failures',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const { conversationId: to, epoch } = await ann.group([bob]);

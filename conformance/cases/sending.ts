@@ -37,7 +37,8 @@ function directId(a: Speaker, b: Speaker): string {
 export const SENDING: readonly Case[] = [
   {
     number: 1,
-    title: 'both write first at once -> computed cnv, both rows, one order',
+    title:
+      'both users send the first message at once -> computed conversation ID, both rows, one order',
     async judge(stage) {
       const [ann, bob] = await two(stage.strangers(2));
       const [a, b] = await Promise.all([
@@ -56,7 +57,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 2,
-    title: 'group created twice, one requestId -> one conversation',
+    title: 'group created twice with one requestId -> one conversation',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const requestId = randomUUID();
@@ -71,7 +72,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 3,
-    title: 'queued to an offline-made group -> in order after create',
+    title: 'messages queued for a group created offline -> sent in order after creation',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const [requestId, outboxId] = [randomUUID(), randomUUID()];
@@ -84,7 +85,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 4,
-    title: 'stranger gets a real, a random cnv -> same answer',
+    title: 'non-member requests a real and a random conversation -> same response',
     async judge(stage) {
       const [ann, eve] = await two(stage.people(2));
       const { conversationId } = await ann.group([]);
@@ -115,7 +116,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 6,
-    title: 'clientSeq again, other connection -> same sequence, replayed',
+    title: 'clientSeq repeated on another connection -> same sequence, replayed',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const { conversationId } = await ann.group([bob]);
@@ -129,9 +130,9 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 7,
-    title: 'Idempotency-Key twice -> one row, Idempotent-Replayed',
+    title: 'Idempotency-Key repeated -> one row, Idempotent-Replayed',
     async judge(stage) {
-      stage.needsHttp('the key is a header of HTTP');
+      stage.needsHttp('Idempotency-Key is an HTTP header');
       const ann = await one(stage.people(1));
       const { conversationId } = await ann.group([]);
       const request = {
@@ -149,7 +150,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 8,
-    title: 'same number, other content -> IDEMPOTENCY_CONFLICT',
+    title: 'same clientSeq with different content -> IDEMPOTENCY_CONFLICT',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId } = await ann.group([]);
@@ -162,7 +163,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 9,
-    title: '`after` 2 while 2 is missing -> OUT_OF_ORDER; 2, 3 in order',
+    title: '`after` 2 while 2 is missing -> OUT_OF_ORDER; 2 then 3 -> accepted in order',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId } = await ann.group([]);
@@ -176,7 +177,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 10,
-    title: 'first of a pipeline refused -> rest OUT_OF_ORDER, resent ok',
+    title: 'first send of a pipeline rejected -> the rest OUT_OF_ORDER, accepted when resent',
     async judge(stage) {
       stage.needsLive();
       const ann = await one(stage.people(1));
@@ -197,7 +198,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 11,
-    title: 'restored phone reuses a number -> IDEMPOTENCY_CONFLICT or TOO_OLD',
+    title: 'restored phone reuses a clientSeq -> IDEMPOTENCY_CONFLICT or TOO_OLD',
     async judge(stage) {
       const ann = await one(stage.people(1));
       const { conversationId } = await ann.group([]);
@@ -210,7 +211,8 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 12,
-    title: 'cut before commit, retried, even if removed -> original commit',
+    title:
+      'disconnect before the commit arrives, then retry (even after removal) -> original commit',
     async judge(stage) {
       const [ann, bob] = await two(stage.people(2));
       const { conversationId } = await ann.group([bob]);
@@ -233,7 +235,7 @@ export const SENDING: readonly Case[] = [
   },
   {
     number: 13,
-    title: 'foreign sender_id -> SENDER_MISMATCH',
+    title: "another user's sender_id -> SENDER_MISMATCH",
     async judge(stage) {
       stage.needsHttp('sender_id is a field of the plain API');
       const [ann, bob] = await two(stage.people(2));

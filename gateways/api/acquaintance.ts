@@ -22,7 +22,7 @@ interface Among {
 
 /** Parses and deduplicates user IDs. Throws BAD_ID or BAD_FIELD. */
 export function parseUsers(ids: readonly string[], field: string): readonly Uint8Array[] {
-  if (ids.length > FOCUS_USERS_MAX) throw badField(field, `has more than ${FOCUS_USERS_MAX}`);
+  if (ids.length > FOCUS_USERS_MAX) throw badField(field, `has more than ${FOCUS_USERS_MAX} items`);
   const users = new Map<string, Uint8Array>();
   for (const [i, id] of ids.entries()) users.set(id, parseId('usr', id, `${field}[${i}]`));
   return [...users.values()];

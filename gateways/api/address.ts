@@ -20,7 +20,7 @@ const DIRECT = 'direct:';
 /** Throws BAD_ID with the field name if the address is invalid. */
 export function parseAddress(text: string, caller: Uint8Array, field: string): Address {
   if (text.startsWith('usr_'))
-    throw new ParleyError('BAD_ID', `${field} names a user: write ${DIRECT}${text}`, { field });
+    throw new ParleyError('BAD_ID', `${field} is a user ID: use ${DIRECT}${text}`, { field });
   if (!text.startsWith(DIRECT))
     return { conversation: parseId('cnv', text, field), conversationId: text };
   const peer = parseId('usr', text.slice(DIRECT.length), field);
@@ -35,6 +35,6 @@ export function parseConversations(
   field: string,
 ): readonly string[] {
   if (names.length > FOCUS_CONVERSATIONS_MAX)
-    throw badField(field, `has more than ${FOCUS_CONVERSATIONS_MAX}`);
+    throw badField(field, `has more than ${FOCUS_CONVERSATIONS_MAX} items`);
   return names.map((name, i) => parseAddress(name, caller.user, `${field}[${i}]`).conversationId);
 }

@@ -52,10 +52,11 @@ export function* press(
     request: { conversationId, sequence },
   });
   const [message] = messages;
-  if (message === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message');
+  if (message === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');
   const buttons = message.content?.message?.buttons.flatMap((row) => row.buttons) ?? [];
   const button = buttons.find(({ id }) => id === buttonId);
-  if (button === undefined) throw badField('buttonId', 'is no button of this message now');
+  if (button === undefined)
+    throw badField('buttonId', 'does not match a current button of this message');
   const event: Event = { kind: 'press', userId: caller.userId, conversationId, sequence, buttonId };
   const told = { bot: message.senderUserId, event, words: button.label, requestId };
   yield* tell(told, { address, caller, surroundings });
@@ -71,14 +72,14 @@ export function* run(
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   checkText(text, { field: 'text', max: COMMAND_CODE_POINTS_MAX });
   const [, name] = COMMAND.exec(text) ?? [];
-  if (name === undefined) throw badField('text', 'begins with / and the name of a command');
+  if (name === undefined) throw badField('text', 'must start with / and a command name');
   const { conversation: key, conversationId } = address;
   if (yield* isEncrypted(key, caller))
-    throw new ParleyError('ENCRYPTION_MISMATCH', 'a hidden command would be kept in the clear');
+    throw new ParleyError('ENCRYPTION_MISMATCH', 'a hidden command would be stored unencrypted');
   const [answer] = yield [{ ask: 'identity', method: 'Users.Get', caller, request: { userId } }];
   const { kind, commands = [] } = answer as Partial<Plain<User>>;
   if (kind !== 'bot' || !commands.some((one) => one.name === name && one.hidden))
-    throw badField('text', 'is no hidden command of this bot');
+    throw badField('text', 'is not a hidden command of this bot');
   const event: Event = {
     ...{ kind: 'command', userId: caller.userId, conversationId },
     ...{ sequence: 0, buttonId: '' },
@@ -98,7 +99,7 @@ function* tell(told: Told, { address, caller, surroundings }: Place): Routine<vo
   yield* mustBeHere(bot, address);
   const [blocked] = yield [{ ask: 'blocked', users: [bot.user], caller }];
   if ((blocked as readonly Uint8Array[]).length > 0)
-    throw new ParleyError('BLOCKED', 'one of you blocks the other');
+    throw new ParleyError('BLOCKED', 'one of you has blocked the other');
   const request = {
     ...{ to: `direct:${told.bot}`, outboxId: '', clientSeq: 0, after: 0 },
     clientMessageId: told.requestId,
@@ -118,7 +119,9 @@ function* mustBeHere(bot: Caller, { conversation: key, conversationId }: Address
     const isGone =
       error instanceof ParleyError &&
       (error.reason === 'NOT_A_MEMBER' || error.reason === 'CONVERSATION_UNKNOWN');
-    throw isGone ? new ParleyError('USER_UNKNOWN', 'the bot is not here any more') : error;
+    throw isGone
+      ? new ParleyError('USER_UNKNOWN', 'the bot is no longer in this conversation')
+      : error;
   }
 }
 

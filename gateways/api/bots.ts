@@ -40,7 +40,7 @@ export function mayCallAsBot(caller: Caller, method: MethodName): void {
  */
 export function mayRead(caller: Caller, what: string): void {
   if (readsNothing(caller))
-    throw new ParleyError('SCOPE_REQUIRED', 'this token may write, and nothing else', {
+    throw new ParleyError('SCOPE_REQUIRED', 'this token can only send messages', {
       method: what,
     });
 }
@@ -50,8 +50,7 @@ export function mayRead(caller: Caller, what: string): void {
  * the connection permanently.
  */
 export function mayListen(caller: Caller): void {
-  if (readsNothing(caller))
-    throw new ParleyError('TOKEN_INVALID', 'this token may write, and reads nothing');
+  if (readsNothing(caller)) throw new ParleyError('TOKEN_INVALID', 'this token is write-only');
 }
 
 function readsNothing(caller: Caller): boolean {
@@ -63,7 +62,7 @@ export function maySay({ message, edit }: Content, caller: Caller): void {
   const said = message ?? edit?.message;
   if (said === undefined) return;
   if (said.event !== undefined && !caller.scopes.includes(EVENTS))
-    throw new ParleyError('BAD_FIELD', 'event is made by the server alone', { field: 'event' });
+    throw new ParleyError('BAD_FIELD', 'event can only be set by the server', { field: 'event' });
   if (said.buttons.length > 0 && !isBot(caller))
-    throw new ParleyError('SCOPE_REQUIRED', 'buttons are for bots, which answer them');
+    throw new ParleyError('SCOPE_REQUIRED', 'only bots can send buttons');
 }

@@ -50,11 +50,12 @@ const SCHEMA = /^[a-z0-9-]+(\.[a-z0-9-]+)+\/[0-9A-Za-z.-]{1,32}$/;
 const SCHEMA_CHARS_MAX = 200;
 /** Rejects content that violates a rule, with that rule's reason. The size has already been checked. */
 export function checkContent(content: Content | undefined): ContentFacts {
-  if (content === undefined) throw badField('body', 'is missing');
+  if (content === undefined) throw badField('body', 'is required');
   for (const kind of SERVER_KINDS)
-    if (content[kind] !== undefined) throw badField(`body.${kind}`, 'is made by the server alone');
+    if (content[kind] !== undefined)
+      throw badField(`body.${kind}`, 'can only be set by the server');
   const kinds = KINDS.filter((kind) => content[kind] !== undefined);
-  if (kinds.length !== 1) throw badField('body', 'needs exactly one kind of content');
+  if (kinds.length !== 1) throw badField('body', 'must have exactly one kind of content');
   if (content.message !== undefined) return messageFacts(content.message);
   if (content.edit !== undefined) return editFacts(content.edit);
   if (content.reaction !== undefined) return reactionFacts(content.reaction);
@@ -91,7 +92,7 @@ function mediaOf(message: TextMessage): { mediaIds?: readonly string[] } {
 }
 
 function editFacts(edit: NonNullable<Content['edit']>): ContentFacts {
-  if (edit.message === undefined) throw badField('body.edit.message', 'is missing');
+  if (edit.message === undefined) throw badField('body.edit.message', 'is required');
   checkMessage(edit.message, 'body.edit.message');
   // An edit cannot change the message's expiry.
   if (edit.message.expireAfterMs !== 0) throw unknownField('body.edit.message.expireAfterMs');
@@ -100,7 +101,7 @@ function editFacts(edit: NonNullable<Content['edit']>): ContentFacts {
   const media = mediaOf(edit.message);
   // A message that references files is later looked up by its sequence.
   if (media.mediaIds !== undefined && (edit.target?.clientSeq ?? 0) > 0)
-    throw badField('body.edit.target', 'needs a sequence where files are named');
+    throw badField('body.edit.target', 'requires a sequence if the edit has attachments');
   return { ...facts, ...forwarded(edit.message), ...media };
 }
 
@@ -108,7 +109,7 @@ function reactionFacts(reaction: NonNullable<Content['reaction']>): ContentFacts
   oneOf(reaction.op, OPS, 'body.reaction.op');
   checkText(reaction.emoji, { field: 'body.reaction.emoji', max: limits.EMOJI_CODE_POINTS_MAX });
   if (/\s/u.test(reaction.emoji))
-    throw new ParleyError('BAD_TEXT', 'an emoji has no white space', {
+    throw new ParleyError('BAD_TEXT', 'an emoji must not contain whitespace', {
       field: 'body.reaction.emoji',
     });
   const facts = aimed(BODY_KIND.reaction, reaction.target, 'body.reaction.target');
@@ -123,10 +124,10 @@ function removing(op: string): number {
 }
 
 function aimed(bodyKind: BodyKind, target: Target, field: string): ContentFacts {
-  if (target === undefined) throw badField(field, 'is missing');
+  if (target === undefined) throw badField(field, 'is required');
   const { sequence, clientSeq } = target;
   if (sequence < 0 || clientSeq < 0 || sequence > 0 === clientSeq > 0)
-    throw badField(field, 'needs either a sequence or a clientSeq');
+    throw badField(field, 'requires either a sequence or a clientSeq');
   return {
     bodyKind,
     flags: clientSeq > 0 ? SEND_FLAG.targetIsClientSeq : 0,
@@ -145,9 +146,9 @@ const NO_MENTIONS: Mentions = { users: EMPTY, all: false };
 function checkMessage(message: TextMessage, field: string): Mentions {
   const { text, attachments, custom } = message;
   if (isBlank(text?.body ?? '') && attachments.length === 0 && custom === undefined)
-    throw new ParleyError('BAD_TEXT', `${field} is empty`, { field });
+    throw new ParleyError('BAD_TEXT', `${field} must not be empty`, { field });
   if (attachments.length > limits.ATTACHMENTS_MAX)
-    throw badField(`${field}.attachments`, `has more than ${limits.ATTACHMENTS_MAX}`);
+    throw badField(`${field}.attachments`, `has more than ${limits.ATTACHMENTS_MAX} items`);
   for (const [i, attachment] of attachments.entries())
     checkAttachment(attachment, `${field}.attachments[${i}]`);
   if (custom !== undefined) checkCustom(custom, `${field}.custom`);
@@ -161,7 +162,7 @@ function checkMessage(message: TextMessage, field: string): Mentions {
   checkCount(message.replyTo, `${field}.replyTo`);
   checkCount(message.expireAfterMs, `${field}.expireAfterMs`);
   if (message.expireAfterMs > limits.EXPIRE_AFTER_MS_MAX)
-    throw badField(`${field}.expireAfterMs`, 'is more than 100 years');
+    throw badField(`${field}.expireAfterMs`, 'must not exceed 100 years');
   if (message.forwardOf !== '') parseId('msg', message.forwardOf, `${field}.forwardOf`);
   if (message.origin !== undefined) checkOrigin(message.origin, `${field}.origin`);
   return text === undefined ? NO_MENTIONS : checkBody(text, `${field}.text`);
@@ -169,7 +170,7 @@ function checkMessage(message: TextMessage, field: string): Mentions {
 
 function checkOrigin(origin: NonNullable<TextMessage['origin']>, field: string): void {
   checkCount(origin.timeMs, `${field}.timeMs`);
-  if (origin.timeMs === 0) throw badField(`${field}.timeMs`, 'is missing');
+  if (origin.timeMs === 0) throw badField(`${field}.timeMs`, 'is required');
   const max = limits.NAME_CODE_POINTS_MAX;
   checkText(origin.sender, { field: `${field}.sender`, max, mayBeEmpty: true });
 }
@@ -189,7 +190,7 @@ function checkBody(text: Text, field: string): Mentions {
     if (entity.type === 'mention_all') all = true;
   }
   if (users.size > limits.MENTIONS_MAX)
-    throw badField(`${field}.entities`, `mention more than ${limits.MENTIONS_MAX} users`);
+    throw badField(`${field}.entities`, `must not mention more than ${limits.MENTIONS_MAX} users`);
   const raw = new Uint8Array(users.size * 16);
   let at = 0;
   for (const user of users) {
@@ -204,18 +205,18 @@ function checkEntity(entity: Entity, body: string, field: string): void {
   if (!(ENTITY_TYPES as readonly string[]).includes(type))
     throw unknownConstant(`${field}.type`, ENTITY_TYPES);
   if (offset < 0 || length < 1 || offset + length > body.length)
-    throw badField(field, 'does not lie within the text');
+    throw badField(field, 'is outside the text');
   if (splitsPair(body, offset) || splitsPair(body, offset + length))
     throw badField(field, 'begins or ends inside a surrogate pair');
   if (type === 'mention') parseId('usr', userId, `${field}.userId`);
-  else if (userId !== '') throw badField(`${field}.userId`, 'belongs to mentions only');
+  else if (userId !== '') throw badField(`${field}.userId`, 'is only allowed for mentions');
   if (type === 'link') checkLink(url, `${field}.url`);
-  else if (url !== '') throw badField(`${field}.url`, 'belongs to links only');
+  else if (url !== '') throw badField(`${field}.url`, 'is only allowed for links');
 }
 
 function checkCustom(custom: NonNullable<TextMessage['custom']>, field: string): void {
   if (custom.schema.length > SCHEMA_CHARS_MAX || !SCHEMA.test(custom.schema))
-    throw badField(`${field}.schema`, 'is not a reverse domain name with a version');
+    throw badField(`${field}.schema`, 'must be a reverse domain name with a version');
   if (custom.data.length > limits.CUSTOM_BYTES_MAX)
     throw tooLarge(`${field}.data`, limits.CUSTOM_BYTES_MAX);
 }

@@ -67,7 +67,7 @@ export function* createGroup(
 ): Routine<Changed> {
   const requestId = decodeUuid(request.requestId);
   if (requestId === undefined || isZero(requestId))
-    throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
+    throw new ParleyError('BAD_ID', 'requestId must be a UUID', { field: 'requestId' });
   const isSealed = wantsEncryption(request, surroundings);
   const name = isSealed ? '' : nameFrom(request.name, 'name');
   const members = parseUsers(request.members, 'members').filter(
@@ -163,7 +163,7 @@ export function* addMembers(
 ): Routine<Changed> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const users = parseUsers(request.userIds, 'userIds');
-  if (users.length === 0) throw badField('userIds', 'is empty');
+  if (users.length === 0) throw badField('userIds', 'must not be empty');
   const role = ROLE[oneOf(request.role, ROLES, 'role')];
   const ifVersion = versionOf(request.ifMatch);
   yield* mustFit(address.conversation, users, caller, { creates: false, ifVersion });
@@ -199,7 +199,7 @@ export function* updateMember(
 ): Routine<Changed> {
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const user = parseUser(request.userId, caller, 'userId');
-  if (request.role === '') throw badField('role', 'is missing');
+  if (request.role === '') throw badField('role', 'is required');
   const role = ROLE[oneOf(request.role, ROLES, 'role')];
   const commit = yield* command(
     encodeCommand({
@@ -290,7 +290,7 @@ function* hideMessages(
 ): Routine<void> {
   yield* mustBeKnown(key, caller);
   yield [...new Set(sequences)].map((sequence, i): Ask => {
-    if (sequence < 1) throw badField(`hide[${i}]`, 'is no sequence');
+    if (sequence < 1) throw badField(`hide[${i}]`, 'is not a valid sequence');
     const kind = COMMAND_KIND.hideMessage;
     return { ask: 'command', bytes: encodeCommand({ kind, ...header(key, caller), sequence }) };
   });
@@ -335,7 +335,7 @@ export function* mustExist(users: readonly Uint8Array[]): Routine<void> {
   const [first] = unknown;
   if (first !== undefined) {
     const userId = encodeId('usr', first);
-    throw new ParleyError('USER_UNKNOWN', `there is no user ${userId}`, { userId });
+    throw new ParleyError('USER_UNKNOWN', `user ${userId} not found`, { userId });
   }
 }
 
@@ -353,7 +353,7 @@ function descriptionFrom(given: { readonly description: string } | undefined): s
 function keepMsFrom(given: { readonly keepMs: number } | undefined): number {
   const keepMs = given?.keepMs ?? 0;
   if (keepMs !== 0 && (keepMs < KEEP_MS_MIN || keepMs > KEEP_MS_MAX))
-    throw badField('conversation.keepMs', 'is not between an hour and 100 years');
+    throw badField('conversation.keepMs', 'must be between 1 hour and 100 years');
   return keepMs;
 }
 
@@ -370,13 +370,13 @@ function wantsEncryption(
 ): boolean {
   if (oneOf(encryption, ['none', 'mls'], 'encryption') === 'none') return false;
   if (!offersEncryption(features))
-    throw new ParleyError('FEATURE_DISABLED', 'this server does not offer end-to-end encryption', {
+    throw new ParleyError('FEATURE_DISABLED', 'end-to-end encryption is disabled on this server', {
       field: 'encryption',
     });
   if (name !== '')
     throw new ParleyError(
       'ENCRYPTION_MISMATCH',
-      'the server would read this name: members of an encrypted group tell it each other',
+      'an encrypted group cannot have a plaintext name: set it in an encrypted message',
       { field: 'name' },
     );
   return true;
@@ -385,7 +385,7 @@ function wantsEncryption(
 function parseSettings(settings: Plain<ConversationSettings> | undefined): GroupSettings {
   const slowModeMs = settings?.slowModeMs ?? 0;
   if (slowModeMs < 0 || slowModeMs > SLOW_MODE_MS_MAX)
-    throw badField('settings.slowModeMs', 'is not between 0 and a day');
+    throw badField('settings.slowModeMs', 'must be between 0 and 1 day');
   return {
     historyAll: oneOf(settings?.history ?? '', ['from_join', 'all'], 'settings.history') === 'all',
     sendAdminsOnly: oneOf(settings?.send ?? '', ['all', 'admins'], 'settings.send') === 'admins',
@@ -401,7 +401,10 @@ function parseSettings(settings: Plain<ConversationSettings> | undefined): Group
 function wholeSettings(settings: Plain<ConversationSettings> | undefined): GroupSettings {
   for (const name of ['history', 'send', 'add'] as const)
     if ((settings?.[name] ?? '') === '')
-      throw badField(`conversation.settings.${name}`, 'is missing: settings are changed together');
+      throw badField(
+        `conversation.settings.${name}`,
+        'is required: all settings must be updated together',
+      );
   return parseSettings(settings);
 }
 
@@ -413,13 +416,14 @@ function maskOf<F extends string>(
 ): ReadonlySet<F> {
   if (mask.length === 0) {
     const set = known.filter(isSet);
-    if (set.length === 0) throw badField('updateMask', 'names nothing that changes');
+    if (set.length === 0) throw badField('updateMask', 'contains no fields to update');
     return new Set(set);
   }
   const fields = new Set<F>();
   for (const name of mask) {
     const field = known.find((candidate) => candidate === name);
-    if (field === undefined) throw badField('updateMask', `names ${name}, which cannot be changed`);
+    if (field === undefined)
+      throw badField('updateMask', `contains ${name}, which cannot be changed`);
     fields.add(field);
   }
   return fields;

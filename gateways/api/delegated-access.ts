@@ -76,9 +76,10 @@ export function* managed(named: string, caller: Caller): Routine<Address> {
     caller,
     request: { conversationId },
   });
-  if (kind !== 'group') throw badField('conversationId', 'is no group: webhooks post to groups');
+  if (kind !== 'group')
+    throw badField('conversationId', 'is not a group: webhooks can only post to groups');
   if (me?.role !== 'owner' && me?.role !== 'admin')
-    throw new ParleyError('ROLE_REQUIRED', 'webhooks are for owners and admins');
+    throw new ParleyError('ROLE_REQUIRED', 'only owners and admins can manage webhooks');
   return address;
 }
 

@@ -202,7 +202,7 @@ function* read(
     if (peer === undefined || !isUncreated) throw error;
     const isOneMessage =
       method === 'Messages.List' && 'sequence' in request && request.sequence !== undefined;
-    if (isOneMessage) throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message', {});
+    if (isOneMessage) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found', {});
     const response = emptyDirect(method, conversationId, peer, surroundings.epoch());
     return { response, replayed: false };
   }
@@ -230,7 +230,7 @@ function emptyDirect(
       return { cursor: { epoch, sequence: 0 } };
     case 'Messages.ListReceipts':
     case 'Messages.ListReactions':
-      throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message', {});
+      throw new ParleyError('MESSAGE_UNKNOWN', 'message not found', {});
     default:
       return {};
   }
@@ -292,13 +292,13 @@ export function parseReport(
   epoch: number,
 ): readonly ReportedMark[] {
   if (report.delivered.length + report.read.length > MARKS_PER_REPORT_MAX)
-    throw badField('delivered', `and read have more than ${MARKS_PER_REPORT_MAX} marks`);
+    throw badField('delivered', `and read have more than ${MARKS_PER_REPORT_MAX} markers`);
   const merged = new Map<string, ReportedMark>();
   for (const list of ['delivered', 'read'] as const) {
     for (const [i, mark] of report[list].entries()) {
       const field = `${list}[${i}]`;
       const address = parseAddress(mark.conversationId, caller.user, `${field}.conversationId`);
-      if (mark.sequence < 0) throw badField(`${field}.sequence`, 'is negative');
+      if (mark.sequence < 0) throw badField(`${field}.sequence`, 'must not be negative');
       if (mark.epoch !== 0 && mark.epoch !== epoch) continue;
       const known = merged.get(address.conversationId);
       const delivered = Math.max(known?.deliveredThrough ?? 0, mark.sequence);
@@ -347,5 +347,5 @@ export function dispatchPublic(
   if (method === 'Auth.CreateGuest')
     return invites.createGuest(request as Plain<CreateGuestRequest>, surroundings);
   if (isIdentityMethod(method)) return identityCall(method, request, undefined);
-  throw new ParleyError('TOKEN_INVALID', 'an access token is needed');
+  throw new ParleyError('TOKEN_INVALID', 'an access token is required');
 }

@@ -25,7 +25,7 @@ export function* enableEncryption(
   caller: Caller,
 ): Routine<Commit> {
   if (request.updateMask.some((field) => field !== 'encryption'))
-    throw badField('updateMask', 'names encryption and other fields: change them separately');
+    throw badField('updateMask', 'contains encryption and other fields: change them separately');
   if (request.conversation?.encryption !== 'mls')
     throw badField('conversation.encryption', 'must be mls: encryption cannot be turned off');
   const conversation = yield* readConversation(key, caller);

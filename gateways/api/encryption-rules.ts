@@ -26,7 +26,7 @@ export function* mustChangeKeys({ ciphertext, welcome }: Sealed): Routine<void> 
       'body.sealed.ciphertext',
       'is neither a Welcome nor a PublicMessage with a commit that has a path',
     );
-  if (next !== 'welcome') throw badField('body.sealed.welcome', 'is no Welcome');
+  if (next !== 'welcome') throw badField('body.sealed.welcome', 'is not a Welcome');
 }
 
 /** Returns the users who are bots, guests or services. */
@@ -54,7 +54,7 @@ export function* mustHaveKeys(users: readonly Uint8Array[], caller: Caller): Rou
   if (keyless !== undefined)
     throw new ParleyError(
       'ENCRYPTION_MISMATCH',
-      'guests and services have no keys, and cannot be in an encrypted conversation',
+      'guests and services have no keys and cannot join an encrypted conversation',
       { userId: keyless.userId },
     );
   const ids = users.map((user) => encodeId('usr', user));
@@ -69,13 +69,15 @@ export function* mustHaveKeys(users: readonly Uint8Array[], caller: Caller): Rou
   if (bot !== undefined)
     throw new ParleyError(
       'ENCRYPTION_MISMATCH',
-      'this bot has no keys, and cannot be in an encrypted conversation',
+      'this bot has no keys and cannot join an encrypted conversation',
       { userId: bot.userId },
     );
   const lacking = ids.find((id) => !having.has(id));
   // A member without keys would prevent everyone from sending messages in the conversation.
   if (lacking !== undefined)
-    throw new ParleyError('KEYS_EXHAUSTED', 'a user has no keys yet', { userId: lacking });
+    throw new ParleyError('KEYS_EXHAUSTED', 'a user has no encryption keys yet', {
+      userId: lacking,
+    });
 }
 
 export function* isEncrypted(key: Uint8Array, caller: Caller): Routine<boolean> {

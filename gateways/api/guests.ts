@@ -75,5 +75,7 @@ export function* endGuests(users: readonly Uint8Array[]): Routine<void> {
 }
 
 function forGuests(method: string): ParleyError {
-  return new ParleyError('SCOPE_REQUIRED', 'guests may not: it needs an account', { method });
+  return new ParleyError('SCOPE_REQUIRED', 'guests cannot do this: an account is required', {
+    method,
+  });
 }

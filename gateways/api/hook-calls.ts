@@ -78,7 +78,7 @@ function* revokeHook(request: Plain<RevokeHookRequest>, caller: Caller): Routine
   const { conversationId } = yield* managed(request.conversationId, caller);
   const hooks = yield* hooksOf(conversationId, caller);
   if (!hooks.some((hook) => hook.hookId === hookId))
-    throw badField('hookId', 'is no webhook of this conversation');
+    throw badField('hookId', 'is not a webhook of this conversation');
   yield* ofAccounts('Bots.RevokeHook', { conversationId, hookId }, caller);
   try {
     yield* removeMember({ conversationId, userId: hookId, ifMatch: '' }, caller);

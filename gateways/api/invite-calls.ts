@@ -47,10 +47,10 @@ export function* createInvite(
   const address = parseAddress(request.conversationId, caller.user, 'conversationId');
   const { usesMax, expireTimeMs, targetUserId } = request;
   checkCount(usesMax, 'usesMax');
-  if (usesMax > USES_MAX) throw badField('usesMax', `is more than ${USES_MAX}`);
+  if (usesMax > USES_MAX) throw badField('usesMax', `must not exceed ${USES_MAX}`);
   checkCount(expireTimeMs, 'expireTimeMs');
   if (expireTimeMs > 0 && expireTimeMs <= surroundings.wallMs())
-    throw badField('expireTimeMs', 'is over already');
+    throw badField('expireTimeMs', 'is in the past');
   const target = targetUserId === '' ? NO_ID : parseId('usr', targetUserId, 'targetUserId');
   if (!isZero(target)) yield* mustExist([target]);
   const invite = request.requestId === '' ? surroundings.newUuid() : inviteNamed(request.requestId);
@@ -179,7 +179,10 @@ function* openInvite(
   if (!(yield* isInviteBacked(found))) throw unknownInvite();
   const { usedUp, expireTimeMs, closed } = found;
   if ((usedUp && !mayBeUsedUp) || (expireTimeMs > 0 && expireTimeMs <= surroundings.wallMs()))
-    throw new ParleyError('INVITE_EXPIRED', 'the invitation has expired or was used up');
+    throw new ParleyError(
+      'INVITE_EXPIRED',
+      'the invitation has expired or reached its usage limit',
+    );
   if (closed) throw new ParleyError('CONVERSATION_CLOSED', 'the conversation is closed');
   return found;
 }
@@ -221,12 +224,12 @@ function codeFrom(code: string): {
 function inviteNamed(requestId: string): Uint8Array {
   const raw = decodeUuid(requestId);
   if (raw === undefined || isZero(raw))
-    throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
+    throw new ParleyError('BAD_ID', 'requestId must be a UUID', { field: 'requestId' });
   raw[6] = ((raw[6] ?? 0) & 15) | 0x70;
   raw[8] = ((raw[8] ?? 0) & 63) | 0x80;
   return raw;
 }
 
 function unknownInvite(): ParleyError {
-  return new ParleyError('INVITE_UNKNOWN', 'there is no such invitation');
+  return new ParleyError('INVITE_UNKNOWN', 'invitation not found');
 }

@@ -68,7 +68,7 @@ export function* judgementOf(
       return { changed: changedBy(send.content, verdict.text) };
     case 'later': {
       const { retryAfterMs } = verdict;
-      const text = 'messages wait for a check';
+      const text = 'the message cannot be checked right now: retry later';
       throw new ParleyError('BACKEND_UNAVAILABLE', text, {}, { retryAfterMs });
     }
   }
@@ -106,7 +106,7 @@ export function inWordsOf(
   if (error.reason === 'ENCRYPTION_MISMATCH' && content?.sealed === undefined)
     return new ParleyError(error.reason, PLAINTEXT_REJECTED);
   if (refusal === undefined || error.reason !== CARRIER) return error;
-  const text = refusal === '' ? 'the rules of this server refuse the message' : refusal;
+  const text = refusal === '' ? "the message was rejected by this server's rules" : refusal;
   return new ParleyError('MESSAGE_REFUSED', text, { text: refusal });
 }
 

@@ -32,7 +32,7 @@ export function* mustBeKnown(
     // An older leader does not support this query.
     const isOld = error instanceof ParleyError && error.reason === 'PROTOCOL_UNSUPPORTED';
     throw isOld
-      ? new ParleyError('FEATURE_DISABLED', 'the upgrade of this server is not finished')
+      ? new ParleyError('FEATURE_DISABLED', 'the server upgrade has not finished')
       : error;
   }
 }

@@ -53,7 +53,7 @@ export function* listConversations(
   surroundings: Surroundings,
 ): Routine<Listing> {
   const since = positionOf(request.since, caller, surroundings);
-  if (request.messages < 0) throw badField('messages', 'is negative');
+  if (request.messages < 0) throw badField('messages', 'must not be negative');
   const page =
     request.pageToken === '' ? undefined : decodePage(request, caller, surroundings.wallMs());
   const changes = yield* changesSince(caller, surroundings, since);
@@ -105,7 +105,7 @@ function positionOf(
   if (since === '') return undefined;
   const position = usablePosition(since, caller.user, surroundings);
   if (position === undefined)
-    throw new ParleyError('BAD_CURSOR', 'since is not a sync token that can still be used', {
+    throw new ParleyError('BAD_CURSOR', 'since is not a valid sync token, or has expired', {
       field: 'since',
     });
   return position;
@@ -124,7 +124,7 @@ function encodePage(page: Page, request: ListRequest, caller: Caller, nowMs: num
 function decodePage(request: ListRequest, caller: Caller, nowMs: number): Page {
   const refused = new ParleyError(
     'BAD_PAGE_TOKEN',
-    'the page token is not of this listing, or older than 24 hours',
+    'the page token does not belong to this list, or is older than 24 hours',
     { field: 'pageToken' },
   );
   const bytes = fromBase64Url(request.pageToken);

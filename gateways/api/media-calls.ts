@@ -79,7 +79,7 @@ function answered(response: object): Answered {
 
 function* getMedia(request: Plain<pb.GetMediaRequest>, caller: Caller): Routine<object> {
   const { mediaId, conversationId, sequence } = request;
-  if (conversationId === '' && sequence !== 0) throw badField('conversationId', 'is missing');
+  if (conversationId === '' && sequence !== 0) throw badField('conversationId', 'is required');
   const place =
     conversationId === ''
       ? undefined
@@ -136,7 +136,7 @@ export function* namePicture(
 ): Routine<void> {
   const naming = { conversation, clientMessageId: NO_ID, mediaIds: [mediaId], changes: 0 };
   const veto = yield* nameMedia(naming, caller);
-  if (veto !== undefined) throw new ParleyError(veto, 'the picture is not there');
+  if (veto !== undefined) throw new ParleyError(veto, 'picture not found');
   // Recheck whether the previous picture is still in use.
   yield* mediaChanged({ ...naming, changes: PICTURES });
 }
@@ -152,5 +152,5 @@ export function* mediaChanged({ conversation, changes }: Naming): Routine<void> 
 }
 
 function unknownMedia(): ParleyError {
-  return new ParleyError('MEDIA_UNKNOWN', 'there is no such file that you may see');
+  return new ParleyError('MEDIA_UNKNOWN', 'file not found');
 }

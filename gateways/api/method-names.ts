@@ -143,7 +143,7 @@ export function admittedBy(method: MethodName): 'all' | 'signed-in' | 'services'
 /** Returns the method with this name. Throws PROTOCOL_UNSUPPORTED. */
 export function methodOf(name: string): MethodName {
   if (isMethod(name)) return name;
-  throw new ParleyError('PROTOCOL_UNSUPPORTED', 'there is no such method', { method: name });
+  throw new ParleyError('PROTOCOL_UNSUPPORTED', 'method not found', { method: name });
 }
 
 export function isIdentityMethod(method: MethodName): method is IdentityMethod {

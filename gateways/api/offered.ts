@@ -149,7 +149,7 @@ export function mayType({ features }: Offers, id: number): boolean {
 }
 
 function switchedOff(feature: string): ParleyError {
-  return new ParleyError('FEATURE_DISABLED', `this server does not offer ${feature}`, { feature });
+  return new ParleyError('FEATURE_DISABLED', `${feature} is disabled on this server`, { feature });
 }
 
 interface KeepingChange {

@@ -23,13 +23,13 @@ const PAGE = /^https?:\/\/[^\s\p{Cc}]+$/iu;
 export function checkLink(url: string, field: string): void {
   checkText(url, { field, max: limits.URL_CODE_POINTS_MAX });
   if (SCRIPT_URL.test(url.replace(UNSEEN_IN_URL, '')))
-    throw badField(field, 'is no link to a page');
+    throw badField(field, 'is not a link to a web page');
 }
 
 /** Accepts only the URL of a web page. */
 export function checkPage(url: string, field: string): void {
   checkText(url, { field, max: limits.URL_CODE_POINTS_MAX });
-  if (!PAGE.test(url)) throw badField(field, 'is no http or https URL');
+  if (!PAGE.test(url)) throw badField(field, 'must be an http or https URL');
 }
 
 export function checkLinkCard(card: NonNullable<TextMessage['card']>, field: string): void {

@@ -7,13 +7,13 @@ export function badField(field: string, why: string): ParleyError {
 
 /** Returns the error for a field that this version does not recognize or does not support yet. */
 export function unknownField(path: string): ParleyError {
-  return new ParleyError('UNKNOWN_FIELD', `${path} is not known to this version`, { path });
+  return new ParleyError('UNKNOWN_FIELD', `${path} is not supported by this version`, { path });
 }
 
 /** Returns the error for a constant that is not one of the field's allowed values. */
 export function unknownConstant(field: string, set: readonly string[]): ParleyError {
   const known = set.filter((value) => value !== '').join(', ');
-  return new ParleyError('UNKNOWN_FIELD', `${field} is none of ${known}`, { path: field });
+  return new ParleyError('UNKNOWN_FIELD', `${field} must be one of ${known}`, { path: field });
 }
 
 export function tooLarge(field: string, max: number): ParleyError {
@@ -32,5 +32,5 @@ export function oneOf<T extends string>(
 }
 
 export function checkCount(value: number, field: string): void {
-  if (value < 0) throw badField(field, 'is negative');
+  if (value < 0) throw badField(field, 'must not be negative');
 }

@@ -26,8 +26,9 @@ export function* createReport(
 ): Routine<{ readonly response: object; readonly replayed: false }> {
   const { requestId, text, sequences, shown } = request;
   if ((request.conversationId === '') !== (sequences.length === 0))
-    throw badField('sequences', 'and conversationId go together');
-  if (sequences.length > MESSAGES_MAX) throw badField('sequences', `has more than ${MESSAGES_MAX}`);
+    throw badField('sequences', 'and conversationId must be set together');
+  if (sequences.length > MESSAGES_MAX)
+    throw badField('sequences', `has more than ${MESSAGES_MAX} items`);
   const place =
     request.conversationId === ''
       ? undefined
@@ -47,7 +48,7 @@ export function* createReport(
   }
   if (request.userId !== '') senders.add(request.userId);
   const [userId = ''] = senders;
-  if (senders.size > 1) throw badField('sequences', 'are of more than one sender');
+  if (senders.size > 1) throw badField('sequences', 'must all be from the same sender');
   const conversationId = place?.conversationId ?? '';
   const matter: ReportedMatter = { requestId, userId, conversationId, messages, text };
   const [response] = yield [{ ask: 'report', caller, matter }];
@@ -67,8 +68,8 @@ function* read(
     request,
   });
   const [message] = messages;
-  if (message === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message');
-  if (message.deleted) throw new ParleyError('TARGET_DELETED', 'the message is deleted');
+  if (message === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');
+  if (message.deleted) throw new ParleyError('TARGET_DELETED', 'the message was deleted');
   return message;
 }
 
@@ -85,7 +86,8 @@ function* shownContent(
   const { message: written, edit } = parsed(content);
   const isItsEdit = senderUserId === message.senderUserId && edit?.sequence === sequence;
   const shownMessage = isEdit ? (isItsEdit ? edit.message : undefined) : written;
-  if (shownMessage === undefined) throw badField('shown', 'does not say what this message says');
+  if (shownMessage === undefined)
+    throw badField('shown', 'does not match the content of this message');
   const mlsEpoch = said.content?.sealed?.mlsEpoch ?? 0;
   const bound = `parley 1|${place.conversationId}|${mlsEpoch}|${senderUserId}|${clientMessageId}`;
   return { text: textOf(shownMessage), shown: { bound, content, signature } };
@@ -110,7 +112,7 @@ function parsed(content: Uint8Array): Said {
   try {
     said = JSON.parse(textFrom(content));
   } catch {
-    throw badField('shown', 'is no JSON');
+    throw badField('shown', 'is not valid JSON');
   }
   const { message, edit } = fieldsOf(said);
   if (edit === undefined) return { message: wordsOf(message) };

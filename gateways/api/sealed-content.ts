@@ -24,14 +24,14 @@ export function sealedFacts(sealed: Sealed): ContentFacts {
   for (const name of ['version', 'mlsEpoch', 'previous', 'expireAfterMs'] as const)
     checkCount(sealed[name], `${FIELD}.${name}`);
   if (sealed.expireAfterMs > limits.EXPIRE_AFTER_MS_MAX)
-    throw badField(`${FIELD}.expireAfterMs`, 'is more than 100 years');
-  if (sealed.ciphertext.length === 0) throw badField(`${FIELD}.ciphertext`, 'is empty');
+    throw badField(`${FIELD}.expireAfterMs`, 'must not exceed 100 years');
+  if (sealed.ciphertext.length === 0) throw badField(`${FIELD}.ciphertext`, 'must not be empty');
   if (isCommit) checkCommit(sealed);
   else if (sealed.welcome.length > 0 || sealed.previous > 0)
-    throw badField(`${FIELD}.kind`, 'is no commit, which alone has a welcome and a previous one');
+    throw badField(`${FIELD}.kind`, 'must be commit if welcome or previous is set');
   const { mediaIds } = sealed;
   if (mediaIds.length > limits.SEALED_MEDIA_MAX)
-    throw badField(`${FIELD}.mediaIds`, `has more than ${limits.SEALED_MEDIA_MAX}`);
+    throw badField(`${FIELD}.mediaIds`, `has more than ${limits.SEALED_MEDIA_MAX} items`);
   for (const [i, mediaId] of mediaIds.entries()) parseId('med', mediaId, `${FIELD}.mediaIds[${i}]`);
   return {
     bodyKind: BODY_KIND.sealed,
@@ -46,8 +46,8 @@ export function sealedFacts(sealed: Sealed): ContentFacts {
 /** Commits are not messages, so they are not countable, do not expire and do not reference files. */
 function checkCommit({ scheme, version, countable, expireAfterMs, mediaIds }: Sealed): void {
   if (scheme !== SCHEME || version !== 1)
-    throw badField(`${FIELD}.scheme`, `is not ${SCHEME} of version 1`);
-  if (countable) throw badField(`${FIELD}.countable`, 'does not go with a commit');
-  if (expireAfterMs > 0) throw badField(`${FIELD}.expireAfterMs`, 'does not go with a commit');
-  if (mediaIds.length > 0) throw badField(`${FIELD}.mediaIds`, 'do not go with a commit');
+    throw badField(`${FIELD}.scheme`, `must be ${SCHEME} version 1`);
+  if (countable) throw badField(`${FIELD}.countable`, 'is not allowed in a commit');
+  if (expireAfterMs > 0) throw badField(`${FIELD}.expireAfterMs`, 'is not allowed in a commit');
+  if (mediaIds.length > 0) throw badField(`${FIELD}.mediaIds`, 'are not allowed in a commit');
 }

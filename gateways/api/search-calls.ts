@@ -165,7 +165,7 @@ function* mustBeReadable(conversation: Uint8Array, caller: Caller): Routine<void
   if (encryption === 'mls' && encryptedFrom === 0)
     throw new ParleyError(
       'ENCRYPTED_NO_SEARCH',
-      'the server cannot read this conversation: search it on a device',
+      'this conversation is end-to-end encrypted: search it on a device',
     );
 }
 
@@ -183,7 +183,7 @@ function answer(
 function wantedOf(request: SearchRequest): Wanted {
   const { query: text, senderUserId, fromTimeMs, untilTimeMs } = request;
   if (text.length > QUERY_UNITS_MAX)
-    throw badField('query', `has more than ${QUERY_UNITS_MAX} letters`);
+    throw badField('query', `has more than ${QUERY_UNITS_MAX} characters`);
   checkCount(fromTimeMs, 'fromTimeMs');
   checkCount(untilTimeMs, 'untilTimeMs');
   if (senderUserId !== '') parseId('usr', senderUserId, 'senderUserId');
@@ -193,7 +193,7 @@ function wantedOf(request: SearchRequest): Wanted {
     ...(senderUserId === '' ? [] : [senderLabel(senderUserId)]),
     ...(kind === undefined ? [] : [kindLabel(kind)]),
   ];
-  if (terms.length + labels.length === 0) throw badField('query', 'has no word');
+  if (terms.length + labels.length === 0) throw badField('query', 'must contain a word');
   return { text, terms, labels, senderUserId, kind, fromTimeMs, untilTimeMs };
 }
 
@@ -337,9 +337,13 @@ function encodePage({ part, before }: Reached, request: SearchRequest, caller: C
 
 function decodePage(request: SearchRequest, caller: Caller): Reached {
   const bytes = fromBase64Url(request.pageToken);
-  const refused = new ParleyError('BAD_PAGE_TOKEN', 'the page token is not of this search', {
-    field: 'pageToken',
-  });
+  const refused = new ParleyError(
+    'BAD_PAGE_TOKEN',
+    'the page token does not belong to this search',
+    {
+      field: 'pageToken',
+    },
+  );
   if (bytes?.length !== TOKEN_BYTES || bytes[0] !== TOKEN_VERSION) throw refused;
   const input = new ByteReader(bytes, 1);
   const isOwn = sameBytes(input.raw(8), caller.user.subarray(8, 16));

@@ -132,10 +132,10 @@ function mustFit(body: Uint8Array, content: Content | undefined): void {
 /** Imported messages cannot use an outbox, because outboxes rely on the clock and imported timestamps do not follow it. */
 function mayImport({ scopes }: Caller, outbox: Uint8Array | undefined): void {
   if (!scopes.includes('import'))
-    throw new ParleyError('SCOPE_REQUIRED', 'only an import brings messages from elsewhere', {
+    throw new ParleyError('SCOPE_REQUIRED', 'only an import can set the origin of a message', {
       scope: 'import',
     });
-  if (outbox !== undefined) throw badField('outboxId', 'does not go with an origin');
+  if (outbox !== undefined) throw badField('outboxId', 'cannot be combined with origin');
 }
 
 function changedBy({ bodyKind, flags, target }: ContentFacts): number {
@@ -161,17 +161,17 @@ function flagsOf(
 function checkNumbers(request: SendRequest, hasOutbox: boolean): void {
   const { clientSeq, after } = request;
   if (!hasOutbox) {
-    if (clientSeq !== 0 || after !== 0) throw badField('clientSeq', 'needs an outboxId');
+    if (clientSeq !== 0 || after !== 0) throw badField('clientSeq', 'requires an outboxId');
     return;
   }
-  if (clientSeq < 1) throw badField('clientSeq', 'begins at 1');
-  if (after < 0 || after >= clientSeq) throw badField('after', 'is not below clientSeq');
+  if (clientSeq < 1) throw badField('clientSeq', 'must be at least 1');
+  if (after < 0 || after >= clientSeq) throw badField('after', 'must be less than clientSeq');
 }
 
 function uuid(text: string, field: string): Uint8Array {
   const raw = decodeUuid(text);
   // The nil UUID means "none" in commands and rows.
   if (raw === undefined || isZero(raw))
-    throw new ParleyError('BAD_ID', `${field} is not a UUID`, { field });
+    throw new ParleyError('BAD_ID', `${field} must be a UUID`, { field });
   return raw;
 }

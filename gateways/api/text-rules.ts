@@ -19,7 +19,7 @@ interface TextRule {
 
 /** Throws BAD_TEXT with the field name if the text is invalid. Text with only invisible characters counts as empty. */
 export function checkText(text: string, rule: TextRule): void {
-  if (rule.mayBeEmpty !== true && isBlank(text)) throw badText(rule.field, 'is empty');
+  if (rule.mayBeEmpty !== true && isBlank(text)) throw badText(rule.field, 'must not be empty');
   const points = SUSPECT.test(text) ? codePoints(text, rule.field) : text.length;
   if (points > rule.max) throw badText(rule.field, `is longer than ${rule.max} code points`);
 }
@@ -63,5 +63,8 @@ function badText(field: string, what: string): ParleyError {
 /** The error names the character, because it is invisible in the text. */
 function badCharacter(field: string, unit: number, what: string): ParleyError {
   const character = `U+${unit.toString(16).toUpperCase().padStart(4, '0')}`;
-  return new ParleyError('BAD_TEXT', `${field} has ${what}: ${character}`, { field, character });
+  return new ParleyError('BAD_TEXT', `${field} contains ${what}: ${character}`, {
+    field,
+    character,
+  });
 }

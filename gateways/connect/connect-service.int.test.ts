@@ -111,11 +111,11 @@ describe('Connect', () => {
     };
     assert.deepEqual(await asked({ to: 'x', bodi: {} }), [
       'UNKNOWN_FIELD',
-      'bodi is not known to this version',
+      'bodi is not supported by this version',
     ]);
     assert.deepEqual(await asked('{"to":}'), [
       'MALFORMED',
-      'the body is not JSON: line 1, column 7: this cannot stand here',
+      'the body is not valid JSON: line 1, column 7: unexpected token',
     ]);
     assert.equal((await asked('\xff\xff\xff', 'application/proto'))[0], 'MALFORMED');
     assert.equal((await asked('{}', 'text/plain'))[0], 'MEDIA_TYPE');

@@ -229,13 +229,13 @@ function passageOf(context: HandlerContext): Passage {
 function judgeForm({ verb, request }: HttpExchange, handler: UniversalHandler): void {
   const type = headerOf(request, 'content-type');
   if (handler.method.methodKind === 'bidi_streaming' && request.httpVersion.startsWith('1.'))
-    throw new HttpRefusal('PROTOCOL_UNSUPPORTED', 'a stream in both directions needs HTTP/2', {
+    throw new HttpRefusal('PROTOCOL_UNSUPPORTED', 'bidirectional streaming requires HTTP/2', {
       status: 505,
     });
   if (verb === 'POST' && !handler.supportedContentType(type))
     throw new HttpRefusal(
       'MEDIA_TYPE',
-      'send application/json, application/proto or application/grpc',
+      'Content-Type must be application/json, application/proto or application/grpc',
       { headers: { 'accept-post': 'application/json, application/proto, application/grpc' } },
     );
 }
@@ -245,7 +245,7 @@ function inTime<T>(call: Promise<T>, { signal, timeoutMs }: HandlerContext): Pro
   if (timeoutMs() === undefined) return call;
   return new Promise((resolve, reject) => {
     const late = (): void => {
-      reject(new ParleyError('DEADLINE', 'the time that the client gave is over'));
+      reject(new ParleyError('DEADLINE', "the client's deadline was exceeded"));
     };
     if (signal.aborted) late();
     signal.addEventListener('abort', late, { once: true });

@@ -193,7 +193,10 @@ export class BrokerServer implements Metered {
   /** Returns all of the token's scopes. Rejects a token that is invalid or lacks a required scope. */
   async #scopesWith(token: string, needed: readonly string[]): Promise<readonly string[]> {
     if (token === '')
-      throw new ParleyError('TOKEN_INVALID', 'send metadata authorization: Bearer <service token>');
+      throw new ParleyError(
+        'TOKEN_INVALID',
+        'a service token is required: send the metadata authorization: Bearer <service token>',
+      );
     const scopes = await this.#options.scopesOf(token);
     const missing = needed.find((scope) => !scopes.includes(scope));
     if (missing === undefined) return scopes;

@@ -127,11 +127,14 @@ function one(
   try {
     if (request instanceof ParleyError) return refuseUnasked(request);
     if (request.send === undefined)
-      throw new ParleyError('BAD_FIELD', 'send is missing', { field: 'send' });
+      throw new ParleyError('BAD_FIELD', 'send is required', { field: 'send' });
     const caller = serviceCaller(request.as, scopes);
     const send = prepareSend(request.send, caller, parts.surroundings);
     if (send.commit !== undefined)
-      throw new ParleyError('ENCRYPTION_MISMATCH', 'services have no keys, and change none');
+      throw new ParleyError(
+        'ENCRYPTION_MISMATCH',
+        'services have no encryption keys and cannot send MLS commits',
+      );
     const commit = (veto: Reason | undefined, changed?: Content): void =>
       parts.stores.command(send.command(veto, changed), (outcome) =>
         outcome instanceof ParleyError
@@ -222,7 +225,7 @@ export function serviceCaller(as: string, scopes: readonly string[]): Caller {
   if (as === '')
     throw new ParleyError(
       'BAD_FIELD',
-      'a service has no user of its own: say whose name it speaks in',
+      'a service has no user of its own: set `as` to the user to send as',
       { field: 'as' },
     );
   const user = parseId('usr', as, 'as');

@@ -226,7 +226,7 @@ class Subscriber {
 function followedOf(request: Plain<SubscribeRequest>): Followed[] {
   const { conversations } = request;
   if (conversations.length === 0 || conversations.length > SUBSCRIPTIONS_MAX)
-    throw new ParleyError('BAD_FIELD', `name 1 to ${SUBSCRIPTIONS_MAX} conversations`, {
+    throw new ParleyError('BAD_FIELD', `specify 1 to ${SUBSCRIPTIONS_MAX} conversations`, {
       field: 'conversations',
     });
   return conversations.map(({ conversationId, cursor }) => ({

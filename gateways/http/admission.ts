@@ -79,7 +79,7 @@ export class Admission {
     if (!granted.isGranted)
       throw new ParleyError(
         'RATE_LIMITED',
-        'too many requests a minute',
+        'too many requests per minute',
         {},
         { retryAfterMs: Math.ceil(granted.resetMs) },
       );
@@ -104,6 +104,6 @@ export function bearerIn(request: HttpRequest): string {
 function bearerOf(request: HttpRequest): string {
   const token = bearerIn(request);
   if (token === '')
-    throw new ParleyError('TOKEN_INVALID', 'an access token is needed: Authorization: Bearer …');
+    throw new ParleyError('TOKEN_INVALID', 'an access token is required: Authorization: Bearer …');
   return token;
 }

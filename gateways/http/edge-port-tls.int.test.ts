@@ -117,7 +117,7 @@ describe('TLS on the edge port (R114)', () => {
       assert.deepEqual(warnings, []);
       Date.now = () => validToDate.getTime() - weekAndDay / 2;
       for (let i = 0; i < 3; i++) certificate.look();
-      assert.deepEqual(warnings, ['the TLS certificate ends soon or has ended: renew it']);
+      assert.deepEqual(warnings, ['the TLS certificate expires soon or has expired: renew it']);
     } finally {
       Date.now = now;
     }
@@ -139,6 +139,9 @@ describe('TLS on the edge port (R114)', () => {
       /PARLEY_TLS_KEY_FILE: .*gone.pem.*ENOENT/,
     );
     const swapped = { ...files(), certFile: files().keyFile, keyFile: files().certFile };
-    assert.throws(() => new TlsCertificate(swapped, SILENT), /are no certificate with its key/);
+    assert.throws(
+      () => new TlsCertificate(swapped, SILENT),
+      /are not a valid certificate and key pair/,
+    );
   });
 });

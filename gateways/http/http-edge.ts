@@ -102,7 +102,7 @@ export class HttpEdge implements Metered {
     const { request, verb } = exchange;
     const { path } = request;
     if (isHandshake(request) && path !== WEBSOCKET_PATH)
-      throw noSuch(404, `WebSockets begin at ${WEBSOCKET_PATH}`);
+      throw noSuch(404, `WebSocket connections must use ${WEBSOCKET_PATH}`);
     const { services, pages } = this.#options;
     const service = services.find((one) => one.methods(path).includes(verb));
     const methods = new Set(services.flatMap((one) => one.methods(path)));
@@ -181,11 +181,11 @@ export function isHandshake(request: HttpRequest): boolean {
 /** Returns 404, or 405 with the path's allowed methods (RFC 9110 §15.5.5, §15.5.6). */
 function unsupported(methods: ReadonlySet<string>, path: string): HttpRefusal {
   if (methods.size === 0 && path.startsWith('/parley.broker.v1.'))
-    return noSuch(404, 'services call broker.v1 on the port that PARLEY_GRPC_PORT names');
-  if (methods.size === 0) return noSuch(404, 'there is no such path');
+    return noSuch(404, 'broker.v1 is served on the port set by PARLEY_GRPC_PORT');
+  if (methods.size === 0) return noSuch(404, 'path not found');
   const head = methods.has('GET') ? ['HEAD'] : [];
   const allow = [...new Set([...methods, ...head, 'OPTIONS'])].sort().join(', ');
-  return noSuch(405, `this path takes ${allow}`, { allow });
+  return noSuch(405, `this path supports only ${allow}`, { allow });
 }
 
 function noSuch(status: number, message: string, headers = {}): HttpRefusal {

@@ -16,7 +16,7 @@ export function jsonObjectIn(text: string): Record<string, unknown> {
   try {
     value = JSON.parse(text);
   } catch {
-    throw new ParleyError('MALFORMED', `the body is not JSON: ${jsonFault(text)}`);
+    throw new ParleyError('MALFORMED', `the body is not valid JSON: ${jsonFault(text)}`);
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new ParleyError('MALFORMED', 'the body is not a JSON object');
@@ -28,6 +28,6 @@ function textOf(bytes: Uint8Array): string {
   try {
     return UTF8.decode(bytes);
   } catch {
-    throw new ParleyError('BAD_TEXT', 'the body is not UTF-8', { field: 'body' });
+    throw new ParleyError('BAD_TEXT', 'the body is not valid UTF-8', { field: 'body' });
   }
 }

@@ -8,9 +8,13 @@ import { HttpRefusal } from './refusal.ts';
 export async function readBytes(request: HttpRequest): Promise<Buffer> {
   const encoding = headerOf(request, 'content-encoding');
   if (!/^(identity)?$/i.test(encoding))
-    throw new HttpRefusal('MEDIA_TYPE', 'the body is compressed: send it as it is', {
-      headers: { 'accept-encoding': 'identity' },
-    });
+    throw new HttpRefusal(
+      'MEDIA_TYPE',
+      'compressed bodies are not supported: send the body uncompressed',
+      {
+        headers: { 'accept-encoding': 'identity' },
+      },
+    );
   const tooLarge = new ParleyError('PAYLOAD_TOO_LARGE', 'the body is larger than 256 KiB');
   if (Number(request.headers['content-length'] ?? 0) > FRAME_BYTES_MAX) throw tooLarge;
   const chunks: Uint8Array[] = [];
@@ -23,7 +27,7 @@ export async function readBytes(request: HttpRequest): Promise<Buffer> {
     }
   } catch (error) {
     if (error === tooLarge) throw error;
-    throw new ParleyError('CANCELED', 'the request was not sent to its end', {}, { cause: error });
+    throw new ParleyError('CANCELED', 'the request body is incomplete', {}, { cause: error });
   }
   return Buffer.concat(chunks);
 }

@@ -87,7 +87,7 @@ export class TlsCertificate implements Metered {
       // The files are replaced one at a time, so a single check may see a mismatched pair.
       this.#faultyLooks++;
       if (this.#faultyLooks === 2)
-        this.#log.warn('the TLS certificate cannot be exchanged, the old one stays', {
+        this.#log.warn('cannot reload the TLS certificate: keeping the previous one', {
           cause: messageOf(error),
         });
       return;
@@ -107,8 +107,8 @@ export class TlsCertificate implements Metered {
     const until = endOf(this.#current.cert).toISOString();
     this.#isEndTold = endsSoon(this.#current.cert);
     if (this.#isEndTold)
-      this.#log.warn('the TLS certificate ends soon or has ended: renew it', { until });
-    else this.#log.info('a TLS certificate is in use', { until });
+      this.#log.warn('the TLS certificate expires soon or has expired: renew it', { until });
+    else this.#log.info('loaded a TLS certificate', { until });
   }
 }
 
@@ -130,10 +130,13 @@ function read({ settings, certFile, keyFile, caFile, faultOf }: CertificateFiles
     createSecureContext(found);
   } catch (cause) {
     const why = messageOf(cause);
-    throw refusal(`${certFile} and ${keyFile} are no certificate with its key: ${why}`, cause);
+    throw refusal(
+      `${certFile} and ${keyFile} are not a valid certificate and key pair: ${why}`,
+      cause,
+    );
   }
   const fault = faultOf?.(found);
-  if (fault !== undefined) throw refusal(`${certFile} is of no use: ${fault}`);
+  if (fault !== undefined) throw refusal(`${certFile} is unusable: ${fault}`);
   return found;
 }
 

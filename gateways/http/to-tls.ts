@@ -19,7 +19,7 @@ export class ToTls implements HttpService {
   answer({ request }: HttpExchange): Promise<HttpResponse> {
     const base = this.#urlOf(headerOf(request, 'host')).replace(/\/$/, '');
     const query = request.query.size === 0 ? '' : `?${request.query.toString()}`;
-    const refusal = new HttpRefusal('PROTOCOL_UNSUPPORTED', `this port speaks TLS: ask ${base}`, {
+    const refusal = new HttpRefusal('PROTOCOL_UNSUPPORTED', `this port requires TLS: use ${base}`, {
       status: 308,
       headers: { location: `${base}${request.path}${query}` },
     });

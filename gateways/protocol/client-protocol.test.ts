@@ -21,9 +21,9 @@ describe('client protocol: hello', () => {
   });
   it('closes with 4500 on any earlier frame, a second hello, or a frame with zero or two kinds (case 21)', () => {
     for (const [early, message] of [
-      [{ ping: {} }, 'the first frame is hello'],
-      [{ id: 3 }, 'a frame has one field beside its id'],
-      [{ hello: {}, ping: {} }, 'a frame has one field beside its id'],
+      [{ ping: {} }, 'hello must come first'],
+      [{ id: 3 }, 'a frame needs exactly one field besides its id'],
+      [{ hello: {}, ping: {} }, 'a frame needs exactly one field besides its id'],
     ] as const) {
       const script = new ScriptedProtocol();
       script.frame(early);

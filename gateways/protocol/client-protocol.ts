@@ -121,14 +121,15 @@ export class ClientProtocol {
     if (this.#phase === 'closed' || !this.#admits(frame.id, nowMs)) return;
     this.#lifeline.heard();
     const kind = kindOf(frame);
-    if (kind === undefined) return this.close('MALFORMED', 'a frame has one field beside its id');
+    if (kind === undefined)
+      return this.close('MALFORMED', 'a frame needs exactly one field besides its id');
     if (this.#phase === 'live') return this.#request(kind, frame, nowMs);
     if (this.#phase === 'new') {
-      if (frame.hello === undefined) return this.close('MALFORMED', 'the first frame is hello');
+      if (frame.hello === undefined) return this.close('MALFORMED', 'hello must come first');
       return this.#hello(frame.id, frame.hello);
     }
     if (kind === 'hello' || this.#early.length >= bounds.EARLY_FRAMES_MAX)
-      return this.close('MALFORMED', 'one hello, then wait for ready');
+      return this.close('MALFORMED', 'send one hello, then wait for ready');
     this.#early.push(frame);
   }
 
@@ -421,7 +422,7 @@ export class ClientProtocol {
         this.#phase = 'closed';
         return;
       case 'hello':
-        return this.close('MALFORMED', 'hello comes once');
+        return this.close('MALFORMED', 'hello can be sent only once');
       default:
     }
   }
@@ -468,7 +469,7 @@ export class ClientProtocol {
     if (id > 0) {
       const error = new ParleyError(
         'RATE_LIMITED',
-        'too many frames a second',
+        'too many frames per second',
         {},
         { retryAfterMs: waitMs },
       );

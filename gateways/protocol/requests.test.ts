@@ -180,7 +180,7 @@ describe('client protocol: sends', () => {
       call: { method: 'Conversations.Get', request: { conversationId: ID } },
     });
     assert.equal(reply, undefined);
-    script.running[0]?.refuse(new ParleyError('INVARIANT', 'the server found a fault in itself'));
+    script.running[0]?.refuse(new ParleyError('INVARIANT', 'internal server error'));
     const { error } = script.reply(script.lastId) ?? {};
     assert.ok(error !== undefined && !(error instanceof Uint8Array));
     assert.deepEqual([error.code, error.reason], ['internal', 'INVARIANT']);

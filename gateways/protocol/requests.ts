@@ -90,7 +90,7 @@ export class Requests {
   }
 
   send(id: number, request: SendRequest): void {
-    if (id <= 0) throw badField('id', 'is needed: each send is answered');
+    if (id <= 0) throw badField('id', 'is required: every send gets a reply');
     this.#checkUnanswered();
     this.#charge('live');
     const send = prepareSend(request, this.#caller(), this.#surroundings);
@@ -106,7 +106,7 @@ export class Requests {
   }
 
   call(id: number, call: CallFrame): void {
-    if (id <= 0) throw badField('id', 'is needed: each call is answered');
+    if (id <= 0) throw badField('id', 'is required: every call gets a reply');
     this.#checkUnanswered();
     const method = methodOf(call.method);
     this.#charge(method.startsWith('Auth.') ? 'requests' : 'live');
@@ -158,7 +158,7 @@ export class Requests {
     const { isGranted, resetMs } = this.#surroundings.takeRequest(limit, this.#caller().userId);
     if (isGranted) return;
     const retryAfterMs = Math.ceil(resetMs);
-    throw new ParleyError('RATE_LIMITED', 'too many requests a minute', {}, { retryAfterMs });
+    throw new ParleyError('RATE_LIMITED', 'too many requests per minute', {}, { retryAfterMs });
   }
 
   #chargeMarks(count: number, nowMs: number): void {
@@ -169,7 +169,7 @@ export class Requests {
     );
     const retryAfterMs = this.#markRate.take(nowMs, count);
     if (retryAfterMs > 0)
-      throw new ParleyError('RATE_LIMITED', 'too many marks a second', {}, { retryAfterMs });
+      throw new ParleyError('RATE_LIMITED', 'too many markers per second', {}, { retryAfterMs });
   }
 
   /** Flushes the merged markers that are due by `untilMs`. */
@@ -364,7 +364,7 @@ export class Requests {
 function tooMany(what: string): ParleyError {
   return new ParleyError(
     'IN_FLIGHT_EXCEEDED',
-    `too many unanswered ${what}`,
+    `too many pending ${what}`,
     {},
     { retryAfterMs: 100 },
   );

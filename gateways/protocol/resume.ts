@@ -44,11 +44,11 @@ const ROUNDS_MAX = 4;
 
 export function parseCursors(resume: HelloResume, caller: Caller): ResumeCursor[] {
   if (resume.cursors.length > RESUME_CURSORS_MAX)
-    throw badField('hello.resume.cursors', `has more than ${RESUME_CURSORS_MAX}`);
+    throw badField('hello.resume.cursors', `has more than ${RESUME_CURSORS_MAX} items`);
   return resume.cursors.map((cursor, i) => {
     const field = `hello.resume.cursors[${i}]`;
     const address = parseAddress(cursor.conversationId, caller.user, `${field}.conversationId`);
-    if (cursor.sequence < 0) throw badField(`${field}.sequence`, 'is negative');
+    if (cursor.sequence < 0) throw badField(`${field}.sequence`, 'must not be negative');
     const { conversation, conversationId } = address;
     return { conversation, conversationId, epoch: cursor.epoch, sequence: cursor.sequence };
   });

@@ -80,7 +80,7 @@ describe('REST: HTTP interoperability', () => {
     assert.equal((await signUp(`\ufeff${body}`)).status, 201);
     const refused = await signUp(body.replace('}', ',}'));
     assert.equal(refused.json['reason'], 'MALFORMED');
-    assert.match(String(refused.json['message']), /line 1, column 45: a comma with nothing behind/);
+    assert.match(String(refused.json['message']), /line 1, column 45: trailing comma/);
   });
 
   it('lets a client that is rejected mid-upload read the error after it finishes sending', async () => {

@@ -11,7 +11,7 @@ import { HttpRefusal } from '../http/refusal.ts';
 import { WEBSOCKET_PATH } from '../wire.ts';
 
 const MEND =
-  'let the proxy in front of this server pass on the headers Upgrade and Connection of WebSockets (docs/install/tls-and-proxies.md has an example)';
+  'configure the proxy in front of this server to forward the Upgrade and Connection headers (see docs/install/tls-and-proxies.md)';
 /** How long after a failed handshake the responses to plain requests include an explanation of the failure. */
 const TOLD_MS = 60_000;
 
@@ -41,11 +41,11 @@ export class LostUpgrades implements HttpService {
     const nowMs = this.#clock.monotonicMs();
     if (isHandshake(request)) {
       if (this.#lastMs === -Infinity)
-        this.#log.warn(`WebSockets arrive as plain requests: ${MEND}`);
+        this.#log.warn(`WebSocket connections arrive as plain HTTP requests: ${MEND}`);
       this.#lastMs = nowMs;
     }
     const isLost = nowMs - this.#lastMs < TOLD_MS;
-    return new HttpRefusal('PROTOCOL_UNSUPPORTED', 'only WebSockets are served here', {
+    return new HttpRefusal('PROTOCOL_UNSUPPORTED', 'this path accepts only WebSocket connections', {
       status: 426,
       headers: { upgrade: 'websocket', connection: 'upgrade' },
       details: isLost ? { mend: MEND } : {},

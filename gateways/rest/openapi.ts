@@ -18,7 +18,7 @@ import { PATCHED, type Route, type RouteTable } from './routes.ts';
 const PARAMETER = /\{(\w+)\}/g;
 const JSON_TYPE = 'application/json';
 const ERROR: JsonObject = {
-  description: 'Refused, with the reason',
+  description: 'An error, with its reason',
   content: { [JSON_TYPE]: { schema: { $ref: '#/components/schemas/Error' } } },
 };
 
@@ -31,7 +31,7 @@ const GATEWAYS: JsonObject = {
     parameters: [{ name: 'region', in: 'query', schema: { type: 'string' } }],
     responses: {
       '200': {
-        description: 'All gateways; the first is the one to connect to',
+        description: 'All gateways. Connect to the first one.',
         content: { [JSON_TYPE]: { schema: { type: 'array', items: gatewaySchema() } } },
       },
     },
@@ -152,9 +152,14 @@ function operationOf(route: Route, inPath: readonly string[], schemas: Schemas):
           ...answerHeaders(method),
           ...(status === 204 ? {} : { content: answer }),
         },
-        ...(isCacheable ? { '304': { description: 'As the client has it' } } : {}),
+        ...(isCacheable ? { '304': { description: 'Not modified' } } : {}),
         ...(hasCondition
-          ? { '412': { ...ERROR, description: 'Changed since that ETag; nothing was done' } }
+          ? {
+              '412': {
+                ...ERROR,
+                description: 'The resource has changed since that ETag. The request had no effect.',
+              },
+            }
           : {}),
         default: ERROR,
       },
@@ -293,8 +298,8 @@ function gatewaySchema(): JsonObject {
     properties: {
       url: { type: 'string' },
       region: { type: 'string' },
-      load: { type: 'number', description: 'From 0, idle, to 1, full' },
-      draining: { type: 'boolean', description: 'It takes no new connections' },
+      load: { type: 'number', description: 'From 0 (idle) to 1 (full)' },
+      draining: { type: 'boolean', description: 'The gateway accepts no new connections' },
     },
   };
 }

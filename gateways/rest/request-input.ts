@@ -47,7 +47,7 @@ export function withPath(fields: Fields, path: Readonly<Record<string, string>>)
     const given = all[name];
     const isSame = given === value || (typeof given === 'number' && String(given) === value);
     if (given !== undefined && given !== null && !isSame)
-      throw badField(name, 'differs between path and body');
+      throw badField(name, 'differs between the path and the body');
     all[name] = value;
   }
   return all;
@@ -60,7 +60,7 @@ export function withPath(fields: Fields, path: Readonly<Record<string, string>>)
 export function idempotencyKeyOf(request: HttpRequest, part = 0): string {
   const key = headerOf(request, 'idempotency-key');
   if (key === '' && request.headers['idempotency-key'] === undefined) return '';
-  if (!KEY.test(key)) throw badField('Idempotency-Key', 'is not 1 to 128 printable characters');
+  if (!KEY.test(key)) throw badField('Idempotency-Key', 'must be 1 to 128 printable characters');
   const uuid = decodeUuid(key);
   if (uuid !== undefined && part === 0) return encodeUuid(uuid);
   const name = part === 0 ? key : `${key}\0${part}`;
@@ -78,7 +78,7 @@ export function idempotencyKeyOf(request: HttpRequest, part = 0): string {
 export function withCondition(fields: Fields, request: HttpRequest): readonly Fields[] {
   if (request.headers['if-match'] === undefined) return [fields];
   const etags = etagsIn(headerOf(request, 'if-match'));
-  if (etags.length > ETAGS_MAX) throw badField('If-Match', `names more than ${ETAGS_MAX} etags`);
+  if (etags.length > ETAGS_MAX) throw badField('If-Match', `has more than ${ETAGS_MAX} ETags`);
   return (etags.length === 0 ? [''] : etags).map((etag) => ({ ...fields, ifMatch: etag || '""' }));
 }
 
@@ -86,6 +86,6 @@ function descend(fields: Fields, step: string, name: string): Fields {
   if (FORBIDDEN_KEYS.has(step)) throw unknownField(name);
   const next = (fields[step] ??= {});
   if (typeof next !== 'object' || next === null || Array.isArray(next))
-    throw badField(name, 'is given both as a value and with parts');
+    throw badField(name, 'is set both as a value and with nested fields');
   return next as Fields;
 }

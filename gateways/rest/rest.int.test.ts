@@ -281,10 +281,10 @@ describe('REST', () => {
     });
     assert.deepEqual(unknown.json['metadata'], { path: 'body.message.text.colour' });
     for (const [body, message] of [
-      [{ displayName: 5 }, 'displayName is not text'],
-      [{ nickname: 'Ann' }, 'nickname is not known to this version'],
-      [{ display_name: 'Ann' }, 'display_name is written displayName'],
-      [{ user: { displayName: 5 } }, 'user.displayName is not text'],
+      [{ displayName: 5 }, 'displayName must be a string'],
+      [{ nickname: 'Ann' }, 'nickname is not supported by this version'],
+      [{ display_name: 'Ann' }, 'display_name must be spelled displayName'],
+      [{ user: { displayName: 5 } }, 'user.displayName must be a string'],
     ] as const) {
       const patched = await house.ask('PATCH /v1/users/me', { token: ann.token, body });
       assert.equal(patched.json['message'], message, 'as the caller wrote it');

@@ -143,7 +143,9 @@ function aimed(fields: Fields, aim: Aim): Fields {
   const { sequence, ...others } = fields;
   const [body, rest] = aim({ sequence }, others);
   if (rest['body'] !== undefined)
-    throw new ParleyError('UNKNOWN_FIELD', 'the path says what is sent', { path: 'body' });
+    throw new ParleyError('UNKNOWN_FIELD', 'body is not allowed: the path determines the content', {
+      path: 'body',
+    });
   return { ...rest, body };
 }
 

@@ -82,7 +82,7 @@ export class StaticFiles implements HttpPages {
 
   #response(request: HttpRequest, file: CachedFile, isImmutable: boolean): HttpResponse {
     if (request.method !== 'GET' && request.method !== 'HEAD')
-      throw new HttpRefusal('PROTOCOL_UNSUPPORTED', 'this is a file', {
+      throw new HttpRefusal('PROTOCOL_UNSUPPORTED', 'static files support only GET and HEAD', {
         status: 405,
         headers: { allow: 'GET, HEAD' },
       });

@@ -110,7 +110,7 @@ export class Guests {
       return sessions.pollHere(poll, { ...poll, signal });
     }
     if (flags !== SESSION_ASK.submit)
-      throw new ParleyError('PROTOCOL_UNSUPPORTED', 'the other node is of a newer version');
+      throw new ParleyError('PROTOCOL_UNSUPPORTED', 'the other node runs a newer version');
     const { claim, frames } = decodeSubmit(payload);
     const afterwards = (done: () => void): void => void this.#untaken.set(request, done);
     return { frames: await sessions.submitHere(claim, frames, { afterwards }), last: 0 };
@@ -122,5 +122,5 @@ export class Guests {
 }
 
 function overloaded(): ParleyError {
-  return new ParleyError('OVERLOADED', 'the node is behind', {}, { retryAfterMs: 1000 });
+  return new ParleyError('OVERLOADED', 'the node is overloaded', {}, { retryAfterMs: 1000 });
 }

@@ -41,9 +41,9 @@ export class HeldFrames {
   /** Drops the frames up to and including this number. Rejects a number outside the retained range. */
   acknowledge(through: number): void {
     if (!Number.isSafeInteger(through) || through > this.#last)
-      throw badField('after', `is above ${this.#last}, the newest frame`);
+      throw badField('after', `is greater than ${this.#last}, the newest frame`);
     if (through < this.#acknowledged && !this.#isCut)
-      throw badField('after', `is below ${this.#acknowledged}, which was acknowledged`);
+      throw badField('after', `is less than ${this.#acknowledged}, which was already acknowledged`);
     this.forget(through);
   }
 

@@ -51,7 +51,7 @@ export function submitRequestIn({ format, message }: Given): Submitted {
     if (format === 'proto') return submitRequests.open(message as Uint8Array);
     const { frames = [], ...others } = message as { readonly frames?: unknown };
     const { connectionId } = submitRequests.fromJson(others);
-    if (!Array.isArray(frames)) throw badField('frames', 'is not a list');
+    if (!Array.isArray(frames)) throw badField('frames', 'must be an array');
     return { connectionId, frames };
   } catch (error) {
     throw refusalOf(error);

@@ -36,5 +36,5 @@ export const SUBMIT_WAIT_MS_MAX = 25_000;
 
 /** The error is the same whether the session has ended, belongs to another device, or was on a gateway that no longer exists. */
 export function unknownSession(): ParleyError {
-  return new ParleyError('CONNECTION_UNKNOWN', 'there is no such session: open one and resume');
+  return new ParleyError('CONNECTION_UNKNOWN', 'session not found: open a new session and resume');
 }

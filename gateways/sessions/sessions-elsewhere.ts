@@ -192,17 +192,17 @@ class OtherGateway {
   ask({ flags, payload, waitMs, instead, signal, reader }: Question): Promise<Fetched> {
     if (this.#asked.size >= PASSED_ON_MAX || !this.#link.isWritable)
       return Promise.reject(
-        new ParleyError('OVERLOADED', 'the other node is behind', {}, { retryAfterMs: 1000 }),
+        new ParleyError('OVERLOADED', 'the other node is overloaded', {}, { retryAfterMs: 1000 }),
       );
     this.#lastRequest = (this.#lastRequest % 0xffffffff) + 1;
     const request = this.#lastRequest;
     return new Promise((resolve, reject) => {
       const leave = (): void => {
         this.#tell(SESSION_ASK.leave, request);
-        settle(new ParleyError('CANCELED', 'the client has gone'));
+        settle(new ParleyError('CANCELED', 'the client disconnected'));
       };
       const late = this.#timers.after(waitMs + ANSWER_MS, () =>
-        settle(new ParleyError('DEADLINE', 'the other node did not answer in time')),
+        settle(new ParleyError('DEADLINE', 'the other node did not respond in time')),
       );
       const settle: Settle = (outcome) => {
         if (!this.#asked.delete(request)) return;

@@ -270,7 +270,7 @@ export class Sessions {
     const owner = session?.connection.protocol.caller;
     if (session === undefined || owner?.deviceId !== caller.deviceId) throw unknownSession();
     if (session.socket.format !== format)
-      throw new ParleyError('MEDIA_TYPE', 'the session was opened in the other encoding');
+      throw new ParleyError('MEDIA_TYPE', 'the session was opened with a different encoding');
     // If requests carry a newer token, the session outlives the token that it was opened with.
     if (caller.expiresAtMs > owner.expiresAtMs)
       session.connection.hear((reader) => reader.frame({ id: 0, auth: { token } }));
@@ -356,7 +356,7 @@ function withToken(reader: FrameReader, token: string): FrameReader {
 function refusalIn(format: Format, frame: Buffer | undefined): ParleyError {
   const { error, close } = frame === undefined ? {} : decodeServerFrame(format, frame);
   const reason = error?.reason ?? close?.reason ?? '';
-  const message = error?.message ?? 'the session was not opened';
+  const message = error?.message ?? 'the session could not be opened';
   const { metadata = {}, retryAfterMs = 0 } = error ?? {};
   return new ParleyError(isReason(reason) ? reason : 'INVARIANT', message, metadata, {
     retryAfterMs,

@@ -35,7 +35,7 @@ describe('durability guarantees of log engine settings', () => {
         gistOf(postgresDurability(new Map(Object.entries({ ...sound, ...changed })))),
         gist,
       );
-    assert.match(postgresDurability(new Map()).warnings.join(), /does not show/);
+    assert.match(postgresDurability(new Map()).warnings.join(), /does not report/);
   });
 
   // https://docs.redpanda.com/current/develop/produce-data/configure-producers/
@@ -73,6 +73,6 @@ describe('durability guarantees of log engine settings', () => {
     ];
     for (const [changed, ...gist] of cases) assert.deepEqual(gistOf(of(changed)), gist);
     assert.throws(() => of({ 'cleanup.policy': 'compact,delete' }), /is compacted/);
-    assert.throws(() => of({ 'max.message.bytes': '65536' }), /refuses large records/);
+    assert.throws(() => of({ 'max.message.bytes': '65536' }), /rejects large records/);
   });
 });

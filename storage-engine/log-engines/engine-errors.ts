@@ -24,11 +24,11 @@ export function checkSameLogs(where: string, logs: { found: Logs; wanted: Logs }
   const { found, wanted } = logs;
   if (found.cluster !== wanted.cluster)
     throw misconfigured(
-      `${where} holds the logs of another cluster (${found.cluster}; this one is ${wanted.cluster}): give each cluster a place of its own in the address of its logs`,
+      `${where} holds the logs of another cluster (${found.cluster}; this one is ${wanted.cluster}): use a separate log location for each cluster`,
     );
   if (found.shards !== wanted.shards)
     throw misconfigured(
-      `${where} holds the logs of ${found.shards} shards, and this cluster has ${wanted.shards}`,
+      `${where} holds the logs of ${found.shards} shards, but this cluster has ${wanted.shards}`,
     );
 }
 

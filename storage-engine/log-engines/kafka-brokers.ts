@@ -76,7 +76,7 @@ export class KafkaBrokers {
   ): Promise<void> {
     const known = this.#topics.get(topic) ?? (await this.describe(lane, topic));
     const wanted = known.filter(({ partitionIndex }) => partitions.includes(partitionIndex));
-    if (wanted.length < partitions.length) throw new Error(`${topic} lacks a partition`);
+    if (wanted.length < partitions.length) throw new Error(`${topic} is missing a partition`);
     const asked = [...new Set(wanted.map(({ leaderId }) => leaderId))].map(async (id) => {
       const address = this.#addresses.get(id);
       if (address === undefined) throw new Error(`a partition of ${topic} has no leader`);
@@ -98,7 +98,7 @@ export class KafkaBrokers {
   async controller(): Promise<{ connection: Connection; brokers: number }> {
     const { brokers } = await this.#metadata('upkeep', []);
     const address = this.#addresses.get(this.#controller);
-    if (address === undefined) throw new Error('it has no controller');
+    if (address === undefined) throw new Error('no controller is available');
     return { connection: await this.#connect('upkeep', address), brokers: brokers.length };
   }
 
@@ -173,7 +173,9 @@ export function checkCode(errorCode: number, words: string | null | undefined = 
 
 /** Skips the graceful close, because a hung broker would block the caller. */
 function end(connection: Connection): void {
-  (connection.socket as Connection['socket'] | undefined)?.destroy(new Error('it was closed'));
+  (connection.socket as Connection['socket'] | undefined)?.destroy(
+    new Error('the connection was closed'),
+  );
 }
 
 /**
@@ -182,7 +184,7 @@ function end(connection: Connection): void {
  */
 function refusalOf(thrown: unknown): ParleyError {
   if (thrown instanceof ParleyError) return thrown;
-  let [words, isLasting] = ['it failed', false];
+  let [words, isLasting] = ['unknown error', false];
   for (
     let at = thrown;
     at instanceof Error;
@@ -195,6 +197,6 @@ function refusalOf(thrown: unknown): ParleyError {
         ? serverErrorMessage
         : at.message;
   }
-  const message = `the Kafka of the logs cannot be used (${words})`;
+  const message = `the Kafka log engine is unavailable (${words})`;
   return isLasting ? misconfigured(message) : unavailable(message);
 }

@@ -52,7 +52,7 @@ export class KafkaDriver implements LogDriver {
       const partitions = await brokers.describe('upkeep', topic);
       if (partitions.length < wanted.shards)
         throw misconfigured(
-          `${where} has ${partitions.length} partitions, and needs one for each of ${wanted.shards} shards`,
+          `${where} has ${partitions.length} partitions, but needs one for each of the ${wanted.shards} shards`,
         );
       this.#shards = Array.from({ length: wanted.shards }, (_, shard) => shard);
       await this.#ends('upkeep', this.#shards, ENDS.next);
@@ -137,12 +137,14 @@ export class KafkaDriver implements LogDriver {
     }
     if (found.outside.length > 0)
       throw misconfigured(
-        `the topic ${topic} has lost its first record: delete that topic, and the next start makes it with retention.ms=-1`,
+        `the topic ${topic} has lost its first record: delete the topic, and the next start recreates it with retention.ms=-1`,
       );
     const said = new TextDecoder().decode(found.records[0]?.bytes);
     const [, format, count, owner = ''] = /^parley-logs (\d+) (\d+) (.*)$/s.exec(said) ?? [];
     if (Number(format) !== LOGS_FORMAT)
-      throw misconfigured(`the topic ${topic} names no logs that this version of Parley can read`);
+      throw misconfigured(
+        `the topic ${topic} describes no logs that this version of Parley can read`,
+      );
     return { cluster: owner, shards: Number(count) };
   }
 
@@ -170,7 +172,7 @@ export class KafkaDriver implements LogDriver {
       for (const { index, errorCode, baseOffset } of each)
         if (errorCode === 0) stored(index, Number(baseOffset) + 1);
       for (const { errorCode } of each) checkCode(errorCode);
-      if (each.length !== led.length) throw new Error('its answer leaves out a partition');
+      if (each.length !== led.length) throw new Error('the response is missing a partition');
     });
   }
 

@@ -70,7 +70,7 @@ export function kafkaDurability({ topic, replicas, settings }: TopicFacts): Dura
     throw misconfigured(`the topic ${topic} is compacted: set cleanup.policy=delete`);
   if (Number(settings.get('max.message.bytes') ?? Infinity) < BATCH_BYTES_MAX)
     throw misconfigured(
-      `the topic ${topic} refuses large records: set max.message.bytes=${BATCH_BYTES_MAX} or more`,
+      `the topic ${topic} rejects large records: set max.message.bytes=${BATCH_BYTES_MAX} or more`,
     );
   const warnings: string[] = [];
   const warn = (what: string, mend: string): void =>
@@ -84,27 +84,27 @@ export function kafkaDurability({ topic, replicas, settings }: TopicFacts): Dura
   const copies = Math.min(replicas, Number(inSync ?? replicas));
   const isSynced = caching === undefined ? flush === '1' : caching !== 'true';
   if (caching === 'true')
-    warn('has write caching on, so a power cut of its brokers', 'set write.caching=false');
+    warn('has write caching on, so a power failure on its brokers', 'set write.caching=false');
   else if (!isSynced && flush !== undefined)
     warn(
-      'is not synced by Apache Kafka before it acknowledges, so a power cut of its brokers',
+      'is not synced by Apache Kafka before it acknowledges, so a power failure on its brokers',
       'set flush.messages=1',
     );
   if (replicas < 2)
-    warn('has one replica, so the loss of that disk', `give it ${REPLICAS} on as many brokers`);
+    warn(
+      'has one replica, so the loss of that disk',
+      `use ${REPLICAS} replicas on separate brokers`,
+    );
   else if (copies < 2)
     warn('may acknowledge with one copy, so the loss of that broker', 'set min.insync.replicas=2');
   if (settings.get('unclean.leader.election.enable') === 'true')
     warn(
-      'may be led by a replica that is behind, so an election',
+      'may elect an out-of-sync replica, so an election',
       'set unclean.leader.election.enable=false',
     );
   for (const name of ['retention.ms', 'retention.bytes'])
     if (Number(settings.get(name) ?? -1) >= 0)
-      warn(
-        'drops records that no snapshot may hold yet, so a node that is behind',
-        `set ${name}=-1`,
-      );
+      warn('drops records that may not be in a snapshot yet, so a lagging node', `set ${name}=-1`);
   if (!isKnown)
     return { promise: 'acknowledged by brokers that do not report their durability', warnings };
   const where = copies < 2 ? '1 broker' : `${copies} brokers or more`;

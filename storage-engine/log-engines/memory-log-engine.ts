@@ -72,7 +72,7 @@ export class MemoryLogs {
       const empty = (): ShardLog => ({ records: [], trimmed: 0, last: 0 });
       this.#shards = Array.from({ length: wanted.shards }, empty);
     }
-    checkSameLogs('the memory', { found: this.#logs, wanted });
+    checkSameLogs('the in-memory engine', { found: this.#logs, wanted });
   }
 
   get shards(): readonly Readonly<ShardLog>[] {
@@ -135,7 +135,7 @@ export class MemoryLogEngine implements LogEngine {
       if (logs.chance(WEAK.rejected)) {
         logs.liberties.rejected++;
         this.#storeSome(records);
-        throw unavailable('the log engine gave no answer');
+        throw unavailable('the log engine did not respond');
       }
       const positions = logs.store(records);
       if (logs.chance(WEAK.doubled)) {
@@ -188,7 +188,9 @@ export class MemoryLogEngine implements LogEngine {
     const logs = this.#logs;
     return new Promise((resolve, reject) => {
       const lose = (): void =>
-        void this.#timers.after(AWAY_MS, () => reject(unavailable('the log engine is away')));
+        void this.#timers.after(AWAY_MS, () =>
+          reject(unavailable('the log engine is unavailable')),
+        );
       const answer = (settle: () => void): void =>
         logs.travel(this.#timers, () => (this.#isAway() ? lose() : settle()));
       logs.travel(logs.timers, () => {
@@ -252,7 +254,7 @@ class MemoryFeed implements Feed {
     const isAway = this.#parts.isAway();
     if (isAway !== this.#isTroubled) {
       this.#isTroubled = isAway;
-      listener.troubled(isAway ? unavailable('the log engine is away') : undefined);
+      listener.troubled(isAway ? unavailable('the log engine is unavailable') : undefined);
     }
     if (isAway) return void timers.after(AWAY_MS, this.#look);
     this.#isDue = false;

@@ -156,15 +156,15 @@ export function postgresDurability(settings: ReadonlyMap<string, string>): Durab
     return {
       promise: 'committed',
       warnings: [
-        "the server of the logs does not show PostgreSQL's settings of durability: see in its manual that a commit is synced and replicated before it is answered",
+        "the log database does not report PostgreSQL's durability settings: check in its manual that a commit is synced and replicated before it is acknowledged",
       ],
     };
   const warnings: string[] = [];
   const warn = (what: string, mend: string): void =>
-    void warnings.push(`the PostgreSQL of the logs ${what}: set ${mend}`);
+    void warnings.push(`the PostgreSQL log engine ${what}: set ${mend}`);
   const [commitOn, lost] = ['synchronous_commit = on', 'loses acknowledged messages'];
-  if (fsync === 'off') warn(`never syncs, so a power cut ${lost}`, 'fsync = on');
-  if (commit === 'off') warn(`answers before it syncs, so a crash ${lost}`, commitOn);
+  if (fsync === 'off') warn(`never syncs, so a power failure ${lost}`, 'fsync = on');
+  if (commit === 'off') warn(`acknowledges before it syncs, so a crash ${lost}`, commitOn);
   if (names.trim() === '')
     warn(
       `has no synchronous standby, so the loss of its disk or a failover ${lost}`,
@@ -174,7 +174,7 @@ export function postgresDurability(settings: ReadonlyMap<string, string>): Durab
     warn(`does not wait for its standby, so a failover ${lost}`, commitOn);
   else if (commit === 'remote_write')
     warn(
-      `does not wait until its standby has synced, so a power cut there and a failover ${lost}`,
+      `does not wait for its standby to sync, so a power failure there followed by a failover ${lost}`,
       commitOn,
     );
   if (commit === 'off') return { promise: 'in the memory of the primary', warnings };

@@ -124,7 +124,8 @@ export class PostgresPrimary {
         await client.connect();
         await client.query(SESSION);
         const { rows } = await client.query<Row>('show transaction_read_only');
-        if (rows[0]?.['transaction_read_only'] !== 'off') throw new Error('it takes no writes');
+        if (rows[0]?.['transaction_read_only'] !== 'off')
+          throw new Error('the server is read-only');
         await check(client);
         this.#host = host;
         return { client, host };
@@ -172,7 +173,7 @@ function refusalOf(failures: readonly Failure[]): ParleyError {
   const each = failures.map(
     ({ client, cause }) => `${client.host}:${client.port}: ${wordsOf(cause)}`,
   );
-  const message = `the PostgreSQL of the logs cannot be used (${each.join('; ')})`;
+  const message = `the PostgreSQL log engine is unavailable (${each.join('; ')})`;
   const lasting = failures.find(({ cause }) => isLasting(cause));
   return lasting === undefined
     ? unavailable(message, failures[0]?.cause)
@@ -191,6 +192,6 @@ function isLasting(cause: unknown): boolean {
 function wordsOf(cause: unknown): string {
   const words = cause instanceof Error ? cause.message : '';
   if (words === 'Query read timeout')
-    return `no answer within ${QUERY_DEADLINE_MS / 1000} s, as when its synchronous standby is away`;
+    return `no response within ${QUERY_DEADLINE_MS / 1000} s; its synchronous standby may be unavailable`;
   return words === '' ? codeOf(cause) : words;
 }

@@ -52,7 +52,7 @@ export class RemoteLogEngine implements LogEngine {
     checkRecords(given, this.#shards);
     if (given.length === 0) return [];
     if (this.#waitingBytes >= WAITING_BYTES_MAX)
-      throw new ParleyError('OVERLOADED', 'the log engine is slower than those who write');
+      throw new ParleyError('OVERLOADED', 'the log engine cannot keep up with writes');
     // Copy the bytes, because the caller may reuse its buffers.
     const records = given.map(({ shard, bytes }) => ({ shard, bytes: Buffer.from(bytes) }));
     const bytes = records.reduce((sum, one) => sum + one.bytes.length + RECORD_OVERHEAD_BYTES, 0);

@@ -176,7 +176,7 @@ export class DiskLog implements CommittedLog {
     const path = segmentPath(id);
     if (disk.sizeOf(path) === undefined) return undefined;
     const head = decodeSegmentHead(await disk.load(path, 0, SEGMENT_HEAD_BYTES));
-    if (head === undefined) throw corruptFile(path, 0, 'the head of the segment is damaged');
+    if (head === undefined) throw corruptFile(path, 0, 'the segment header is damaged');
     return head;
   }
 
@@ -267,7 +267,7 @@ export class DiskLog implements CommittedLog {
     return corruptFile(
       segmentPath(this.#segment),
       this.#offset,
-      'a frame that had been synced does not open',
+      'a synced frame cannot be decrypted',
     );
   }
 }

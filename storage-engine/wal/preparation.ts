@@ -99,7 +99,9 @@ export class Preparation {
         if (allowed < least && !this.#isAbandoned) return;
         this.#look = undefined;
         if (this.#isAbandoned)
-          return refuse(storageError('disk_full', `${this.#path} was given up: the disk is low`));
+          return refuse(
+            storageError('disk_full', `stopped preallocating ${this.#path}: disk space is low`),
+          );
         const bytes = Math.min(left, allowed, PIECE_BYTES_MAX);
         this.#writtenBytes += bytes;
         give(bytes);

@@ -175,7 +175,7 @@ function checkReachesDown(
       throw corruptFile(
         segmentPath(first.id),
         0,
-        `the log of shard ${shard} goes on from index ${index}, but its state ends at ${have}: the state store lost writes that had been synced`,
+        `the log of shard ${shard} continues from index ${index}, but its state ends at ${have}: the state store lost synced writes`,
       );
   }
 }
@@ -193,7 +193,7 @@ function checkReachesUp(
     throw corruptFile(
       file,
       0,
-      `the state of shard ${shard} reaches index ${have}, but the log ends at ${last} in ${WAL_DIRECTORY}/: segments are missing or were cut`,
+      `the state of shard ${shard} reaches index ${have}, but the log ends at ${last} in ${WAL_DIRECTORY}/: segments are missing or truncated`,
     );
   }
 }

@@ -36,7 +36,7 @@ export interface FoundSegment extends SegmentHead {
 }
 
 const WHAT_TO_DO =
-  'acknowledged messages may be missing, so it is not served; restore a backup, or, where the shard has other replicas, remove this one and add it anew';
+  'acknowledged messages may be missing, so the log cannot be used; restore a backup or, if the shard has other replicas, remove this replica and add it again';
 
 export class WalReader {
   readonly #disk: Disk;
@@ -128,7 +128,7 @@ export class WalReader {
     // A segment receives its final name only after its header is durable, so this cannot be a partially created
     // segment.
     if (head === undefined || head.id !== id)
-      throw corruptFile(segmentPath(id), 0, 'the head of the segment is damaged');
+      throw corruptFile(segmentPath(id), 0, 'the segment header is damaged');
     return head;
   }
 
@@ -142,7 +142,7 @@ export class WalReader {
     if (key !== undefined) return key;
     throw storageError(
       'key_missing',
-      `${segmentPath(segment.id)} was sealed with data key ${segment.keyNumber}, which is not in keys/; restore that file from a backup of the data directory`,
+      `${segmentPath(segment.id)} was encrypted with data key ${segment.keyNumber}, which is not in keys/; restore that file from a backup of the data directory`,
       { file: segmentPath(segment.id) },
     );
   }
@@ -165,7 +165,7 @@ export function corruptFile(file: string, offset: number, what: string): ParleyE
 }
 
 function corruptFrame(id: number, offset: number): ParleyError {
-  return corruptFile(segmentPath(id), offset, 'a frame that had been synced does not open');
+  return corruptFile(segmentPath(id), offset, 'a synced frame cannot be decrypted');
 }
 
 function settledBy(next: SegmentHead): WalEnd {

@@ -54,7 +54,7 @@ describe('the documentation site', () => {
   it('leads from a log message to its table row using only the keyboard', async () => {
     const page = await opened('install/production.html', 1280);
     await page.keyboard.press('/');
-    await page.keyboard.type('the disk is nearly full: sends are refused');
+    await page.keyboard.type('the disk is nearly full: sends are rejected');
     await page.locator('.found a').first().waitFor();
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('Enter');

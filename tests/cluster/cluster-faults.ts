@@ -54,7 +54,7 @@ export async function level({
       ),
     );
     // All reads go to leaders and a divergent follower repairs itself, so only this metric would reveal divergence.
-    if (differences !== 0) throw new TypeError('replicas did different things with one entry');
+    if (differences !== 0) throw new TypeError('replicas diverged after applying the same entry');
     const isLevel = led === SHARDS && lacking === 0 && (lag ?? 0) <= ENTRIES_UNDER_WAY;
     calm = isLevel ? calm + 1 : 0;
     state = `${led} shards led, ${lacking} lacking, lag ${lag}`;

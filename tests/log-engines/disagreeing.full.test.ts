@@ -17,7 +17,7 @@ import { PostgresUnderTest, urlOf } from './postgres-under-test.ts';
 import { START_MS, WAIT_MS } from './snapshot-kit.ts';
 
 const OLD_DATA = 'the data of this node are from before the cluster was recovered';
-const OPEN = 'the log engine is open';
+const OPEN = 'connected to the log engine';
 
 describe('a node that disagrees with its cluster about the log engine', () => {
   const root = mkdtempSync(join(tmpdir(), 'parley-disagreeing-'));

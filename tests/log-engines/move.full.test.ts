@@ -140,7 +140,7 @@ describe('the migrated logs of a single server', () => {
     await server.kill();
     await server.start({}, WAIT_MS_MAX);
     await goesOn();
-    assert.match(server.log, /the log engine can lose what it has acknowledged/);
+    assert.match(server.log, /the log engine can lose acknowledged writes/);
     const { out } = await parley.run(['log', 'status']);
     assert.match(out, /^1 +0 +16 +postgres:/m);
     assert.doesNotMatch(told + out + server.log, /word-of-the-log/);
@@ -162,7 +162,7 @@ describe('the migrated logs of a single server', () => {
     assert.match((await parley.run(['doctor'])).out, /cannot use the log engine/);
     const { status, body } = await send();
     assert.deepEqual([status, body['reason']], [503, 'SHARD_UNAVAILABLE']);
-    assert.match(JSON.stringify(body), /the engine that keeps the log cannot be used/);
+    assert.match(JSON.stringify(body), /the log engine is unavailable/);
     await postgres.start();
     await waitFor(async () => !/log engine/.test(await ready()), 'readyz', {
       timeoutMs: WAIT_MS_MAX,

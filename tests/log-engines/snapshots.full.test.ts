@@ -76,7 +76,7 @@ describe('snapshots of logs in PostgreSQL', () => {
       for (const name of files()) assert.ok(!readFileSync(join(folder, name)).includes('message '));
       await server.start(withMedia, START_MS);
       await talk.goesOn();
-      assert.match(server.log, /a shard came from its snapshot/);
+      assert.match(server.log, /restored a shard from its snapshot/);
     });
 
     it('reject a node with another key file, which does not bootstrap a second cluster', async () => {
@@ -99,9 +99,13 @@ describe('snapshots of logs in PostgreSQL', () => {
         renameSync(`${part}.new`, part);
       }
       server.spawn(withMedia);
-      await waitFor(() => server.log.includes('cannot come from its snapshot'), 'the error', {
-        timeoutMs: WAIT_MS,
-      });
+      await waitFor(
+        () => server.log.includes('cannot restore a shard from its snapshot'),
+        'the error',
+        {
+          timeoutMs: WAIT_MS,
+        },
+      );
       assert.match(server.log, /snapshots\/0\/\S+ is damaged/);
       for (const part of parts) renameSync(`${part}.sound`, part);
       await talk.goesOn();

@@ -451,7 +451,7 @@ export class World {
       error: (message, fields) => {
         say('error', message, fields);
         // A weak engine fails occasionally, and those failures are logged.
-        if (this.engine !== undefined && message.startsWith('the log engine cannot be used'))
+        if (this.engine !== undefined && message.startsWith('the log engine is unavailable'))
           return;
         if (!this.faults.isDiskGuilty) this.broken(`error: ${message} ${text(fields?.cause)}`);
       },

@@ -128,7 +128,7 @@ describe('npm run conformance', function () {
     const child = spawn(process.execPath, [PROGRAM, '--url', `http://127.0.0.1:${port}`]);
     const exited = once(child, 'exit') as Promise<[number]>;
     const [said, [code]] = await Promise.all([text(child.stderr), exited]);
-    assert.match(said, /^The server cannot be judged: .*ECONNREFUSED/);
+    assert.match(said, /^Cannot test the server: .*ECONNREFUSED/);
     assert.equal(code, 1);
   });
 });

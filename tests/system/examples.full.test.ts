@@ -111,7 +111,7 @@ describe('the examples in the documentation', () => {
     const token = await newToken(server);
     for (const [args, words] of [
       [['talk.mjs', 'http://127.0.0.1:9'], /^the server cannot be reached at http:\S+$/],
-      [['service.mjs', token, from, to, grpc], /^to names a user: write direct:usr_\w+$/],
+      [['service.mjs', token, from, to, grpc], /^to is a user ID: use direct:usr_\w+$/],
       [['service.mjs', 'prs_wrong', from, to, grpc], /^16 UNAUTHENTICATED: TOKEN_INVALID: /],
       [['service.mjs', token, from, to, '127.0.0.1:9'], /^14 UNAVAILABLE: .*127\.0\.0\.1:9/],
     ] as const) {

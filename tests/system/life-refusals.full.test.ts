@@ -212,7 +212,7 @@ describe('startup safety checks (R224)', () => {
 
   it('report an address that does not belong to this machine and the setting that specifies it', async () => {
     for (const variable of ['PARLEY_HOST', 'PARLEY_GRPC_HOST'])
-      await refusedStart(server, [/no such address/, new RegExp(`check ${variable} `)], {
+      await refusedStart(server, [/address is not available/, new RegExp(`check ${variable} `)], {
         [variable]: '192.0.2.1',
       });
   });
@@ -231,7 +231,7 @@ describe('startup safety checks (R224)', () => {
   it('report a corrupt key file', async () => {
     const text = readFileSync(`${server.dataDir}.key`, 'latin1');
     writeFileSync(`${server.dataDir}.key`, text.replace(/.(?=:[0-9a-f]{8})/, '!'));
-    await refusedStart(server, [/data\.key is damaged/, /put the saved copy back/]);
+    await refusedStart(server, [/data\.key is damaged/, /restore your saved copy/]);
   });
 
   it('do not recreate a missing cluster.json next to existing data', async () => {
@@ -291,7 +291,7 @@ describe('startup safety checks (R224)', () => {
     const file = tableFile();
     for (let at = 64; at < statSync(file).size; at += 512) flip(file, at);
     await refusedStart(server, [
-      /state store .*(damaged|fails its check)/,
+      /state store .*(damaged|failed its integrity check)/,
       /remove that directory/,
     ]);
   });

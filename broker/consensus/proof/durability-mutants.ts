@@ -4,14 +4,14 @@ import type { Mutant } from './mutant.ts';
 export const DURABILITY_MUTANTS: readonly Mutant[] = [
   {
     name: 'vote-before-sync',
-    fault: 'a vote leaves before it is durable (PySyncObj, willemt, daos)',
+    fault: 'a vote is sent before it is durable (PySyncObj, willemt, daos)',
     file: 'outgoing-messages',
     find: 'return message.isGranted;',
     replace: 'return false;',
   },
   {
     name: 'candidacy-before-sync',
-    fault: 'a vote is asked for before the term and the log are durable',
+    fault: 'a vote is requested before the term and the log are durable',
     file: 'outgoing-messages',
     find: "case 'vote': case 'append-reply':",
     replace: "case 'append-reply':",
@@ -25,7 +25,7 @@ export const DURABILITY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'leader-counts-unsynced',
-    fault: 'a leader, or a shard of one, counts itself before its own fsync (etcd #14370)',
+    fault: 'a leader or sole voter counts itself before its own fsync (etcd #14370)',
     file: 'leadership',
     find: 'id === this.#id ? this.#log.persisted : (this',
     replace: 'id === this.#id ? this.#log.last : (this',
@@ -40,14 +40,14 @@ export const DURABILITY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'vote-not-written',
-    fault: 'the vote is not part of what makes the hard state worth writing',
+    fault: 'a changed vote does not trigger a hard state write',
     file: 'raft',
     find: 'this.#writtenHard.term !== this.#term || this.#writtenHard.vote !== this.#vote',
     replace: 'this.#writtenHard.term !== this.#term',
   },
   {
     name: 'append-aba',
-    fault: 'the end of an older write proves a newer one durable (the append ABA of etcd)',
+    fault: 'completing an older write marks a newer one as durable (the append ABA of etcd)',
     file: 'raft-log',
     find: 'if (generation !== this.#generation) return;',
     replace: '',
@@ -61,7 +61,7 @@ export const DURABILITY_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'promises-outlive-their-term',
-    fault: 'what was never written is acknowledged in a term that is over',
+    fault: 'an unwritten entry is acknowledged in an expired term',
     file: 'raft',
     find: 'this.#messages.forgetPromises();',
     replace: '',

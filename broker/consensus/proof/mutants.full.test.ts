@@ -135,14 +135,14 @@ function published(verdicts: readonly Verdict[], scriptCount: number): string {
   const killedBy = (has: (verdict: Verdict) => boolean): number => verdicts.filter(has).length;
   return `# Mutants of the consensus core
 
-A mutant is a copy of the core with one fault, mostly one that a Raft implementation has had. This table
-shows what notices each: the first of ${scriptCount} scripts (\`testdata/\`), and the first of ${SEEDS_MAX} random histories
-of ${STEPS} steps, with the rule that it found broken. Most faults escape the random histories, which is why
-there are scripts.
+A mutant is a copy of the core with one injected bug, usually one found in a real Raft implementation. This table
+shows what detects each mutant: the first of ${scriptCount} scripts (\`testdata/\`), and the first of ${SEEDS_MAX} random histories
+of ${STEPS} steps, with the rule that was violated. Random histories miss most of the bugs, so the
+scripts are needed.
 
-\`mutants.full.test.ts\` checks the table in every run; with \`REWRITE=1\` it writes it.
+\`mutants.full.test.ts\` checks the table on every run. With \`REWRITE=1\`, it regenerates the table.
 
-${verdicts.length} mutants: ${killedBy((verdict) => verdict.scripts.length > 0)} noticed by scripts, ${killedBy(({ seed }) => seed !== '')} by seeds, ${killedBy((verdict) => verdict.scripts.length === 0 && verdict.seed === '')} by nothing.
+${verdicts.length} mutants: ${killedBy((verdict) => verdict.scripts.length > 0)} detected by scripts, ${killedBy(({ seed }) => seed !== '')} by seeds, ${killedBy((verdict) => verdict.scripts.length === 0 && verdict.seed === '')} undetected.
 
 | mutant | fault | scripts | seed |
 | --- | --- | --- | --- |

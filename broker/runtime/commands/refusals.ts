@@ -29,28 +29,35 @@ export type RefusalKind =
   | 'tooLarge';
 
 export const REFUSED: Readonly<Record<RefusalKind, Refusal>> = {
-  overloaded: refusal('OVERLOADED', 'the shard has too much under way', OVERLOAD_RETRY_MS),
-  storeOverloaded: refusal('OVERLOADED', 'the store has too much under way', OVERLOAD_RETRY_MS),
-  behind: refusal('OVERLOADED', 'the state store cannot follow the log', OVERLOAD_RETRY_MS),
+  overloaded: refusal('OVERLOADED', 'the shard has too many requests in flight', OVERLOAD_RETRY_MS),
+  storeOverloaded: refusal(
+    'OVERLOADED',
+    'the store has too many requests in flight',
+    OVERLOAD_RETRY_MS,
+  ),
+  behind: refusal('OVERLOADED', 'the state store cannot keep up with the log', OVERLOAD_RETRY_MS),
   laneFull: refusal(
     'OVERLOADED',
-    'too many commands wait for this conversation',
+    'too many commands are queued for this conversation',
     OVERLOAD_RETRY_MS,
   ),
   lowDisk: refusal(
     'OVERLOADED',
-    'the disk is nearly full: only deletions, marks and settings are taken',
+    'the disk is nearly full: only deletions, markers and settings are accepted',
     5000,
   ),
-  queries: refusal('OVERLOADED', 'the store answers too many questions', OVERLOAD_RETRY_MS),
+  queries: refusal('OVERLOADED', 'the store has too many queries in flight', OVERLOAD_RETRY_MS),
   draining: refusal('DRAINING', 'the store is stopping'),
   starting: refusal('SHARD_UNAVAILABLE', 'the shard is not ready yet'),
-  engineAway: refusal('SHARD_UNAVAILABLE', 'the engine that keeps the log cannot be used'),
-  stopped: refusal('SHARD_UNAVAILABLE', 'the shard has stopped on a fault and needs an operator'),
+  engineAway: refusal('SHARD_UNAVAILABLE', 'the log engine is unavailable'),
+  stopped: refusal(
+    'SHARD_UNAVAILABLE',
+    'the shard stopped after an internal error and needs operator attention',
+  ),
   notLeader: refusal('NOT_LEADER', 'another replica leads this shard'),
   unknown: refusal('COMMIT_UNKNOWN', 'leadership was lost before the outcome was known'),
   moved: refusal('MOVED', 'this shard does not own the slot'),
-  tooLarge: refusal('PAYLOAD_TOO_LARGE', 'the command is larger than an entry may be'),
+  tooLarge: refusal('PAYLOAD_TOO_LARGE', 'the command exceeds the maximum log entry size'),
 };
 
 /** Converts a rejection to an error object, for callers that await a promise. */

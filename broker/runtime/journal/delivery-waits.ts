@@ -32,7 +32,7 @@ interface DeliveryWaitsParts {
 const WAIT_MS_MAX = 3000;
 /** The retry delay for shards that have no leader or whose leader has changed. */
 const AGAIN_MS = 50;
-const LATE = 'what was joined lately is not in the list of conversations yet; ask again';
+const LATE = 'recently joined conversations are not in the list yet: retry';
 
 export class DeliveryWaits {
   readonly #parts: DeliveryWaitsParts;

@@ -272,7 +272,7 @@ export class GatewayLink implements Outlet, Answerer {
     this.#isClosed = true;
     this.#parts.routes.drop(this);
     this.#parts.routes.unfollowAll(this);
-    this.#parts.log.info('a gateway link ended', { reason: reason?.reason });
+    this.#parts.log.info('a gateway link closed', { reason: reason?.reason });
     this.#parts.closed(this);
   }
 }

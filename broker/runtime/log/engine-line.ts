@@ -163,9 +163,9 @@ export class EngineLine {
     if (durability === undefined || this.#looking === undefined || this.#isAnnounced) return;
     this.#isAnnounced = true;
     const { log } = this.#parts;
-    log.info('the log engine is open', { acknowledges: durability.promise });
+    log.info('connected to the log engine', { acknowledges: durability.promise });
     for (const warning of durability.warnings)
-      log.warn('the log engine can lose what it has acknowledged', { cause: warning });
+      log.warn('the log engine can lose acknowledged writes', { cause: warning });
   }
 
   #show(records: readonly StoredRecord[]): void {
@@ -187,11 +187,11 @@ export class EngineLine {
     const { trouble } = this;
     const { log } = this.#parts;
     if (trouble !== undefined && this.#told === undefined)
-      log.error('the log engine cannot be used: sends are refused until it can', {
+      log.error('the log engine is unavailable: sends are rejected until it recovers', {
         cause: trouble,
       });
     if (trouble === undefined && this.#told !== undefined)
-      log.info('the log engine can be used again');
+      log.info('the log engine is available again');
     this.#told = trouble;
   }
 

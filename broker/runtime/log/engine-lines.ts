@@ -59,8 +59,8 @@ const UNUSED_MS = 10_000;
 
 const FAULTS: Readonly<Record<ChainFault, string>> = {
   lacking:
-    'this node lacks more of a shard than the log engine holds: it waits for a snapshot or another node',
-  lost: 'the log engine has lost or damaged records that it had acknowledged: the shard stands still until they are back, or until parley recover --force takes the logs off the engine',
+    'this node is too far behind to catch up from the log engine: waiting for a snapshot or another node',
+  lost: 'the log engine has lost or corrupted acknowledged records: the shard is halted until they are restored, or until parley recover --force moves the logs off the engine',
 };
 
 export class EngineLines implements EngineAccess {
@@ -126,12 +126,12 @@ export class EngineLines implements EngineAccess {
     if (this.urlFor(url) === url && (this.report()?.url ?? url) !== url)
       throw new ParleyError(
         'BAD_FIELD',
-        'the logs are on an engine of another address: move them back first (--to own)',
+        'the logs are on an engine at a different address: move them back first (--to own)',
       );
     if (this.urlFor(url) !== url)
       throw new ParleyError(
         'BAD_FIELD',
-        'PARLEY_LOG_URL names another engine on this node: give the same address, or start it without that setting',
+        'PARLEY_LOG_URL names a different engine on this node: use the same address, or start the node without that setting',
       );
     await this.using(url, (engine) => engine.bounds());
   }
@@ -166,7 +166,10 @@ export class EngineLines implements EngineAccess {
     const { options, fatal } = this.#parts;
     const { engines, limits, settings } = options;
     const refuse = (): never => {
-      throw new ParleyError('BAD_FIELD', 'an engine keeps these logs: name it in PARLEY_LOG_URL');
+      throw new ParleyError(
+        'BAD_FIELD',
+        'these logs are stored in a log engine: set PARLEY_LOG_URL to its address',
+      );
     };
     return new EngineLine({
       ...options,
@@ -182,7 +185,7 @@ export class EngineLines implements EngineAccess {
     try {
       await line.close();
     } catch (error) {
-      this.#parts.options.log.warn('the log engine was not closed', { cause: String(error) });
+      this.#parts.options.log.warn('failed to close the log engine', { cause: String(error) });
     }
   }
 }

@@ -95,7 +95,7 @@ export class LogTransfers {
         if (tooOld.has(shard) && place !== undefined) this.#tooOld.set(`${to} ${shard}`, place);
       }
     } catch (error) {
-      log.warn('the log on the disk could not be read for another replica: it gets the state', {
+      log.warn('cannot read the on-disk log for another replica: sending the state instead', {
         to,
         cause: String(error),
       });
@@ -109,7 +109,7 @@ export class LogTransfers {
       this.#done(to, units);
     }
     const ms = Math.round(clock.monotonicMs() - startedMs);
-    log.info('a replica was sent what it lacked', { to, bytes: sender.bytes, ms });
+    log.info('sent missing entries to a replica', { to, bytes: sender.bytes, ms });
   }
 
   #done(to: ReplicaId, units: readonly ShardUnit[]): void {

@@ -80,11 +80,11 @@ export class PeerClocks {
     if (atMs - this.#warnedMs < WARN_MS) return;
     this.#warnedMs = atMs;
     if (this.isOff)
-      log.warn('the clock of this node is wrong: others lead its shards until it is put right', {
+      log.warn("this node's clock is wrong: other nodes lead its shards until it is corrected", {
         node,
         aheadMs: Math.round(aheadMs),
       });
-    else log.warn('the clocks of the nodes differ: put them right', { node });
+    else log.warn('the node clocks differ: synchronize them', { node });
   }
 }
 

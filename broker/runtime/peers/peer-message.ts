@@ -12,7 +12,7 @@ export function peerMessage(payload: Uint8Array, replica: ReplicaId, copy: Copy)
   // State is transferred in dedicated records, never as a message.
   const isMeant = to === replica && from !== replica && from > 0 && kind !== 'snapshot';
   if (!isMeant || (kind === 'append' && !isWhole(message)))
-    throw new ParleyError('MALFORMED', `no replica says this to another: ${kind}`, { from, to });
+    throw new ParleyError('MALFORMED', `invalid message between replicas: ${kind}`, { from, to });
   return message;
 }
 

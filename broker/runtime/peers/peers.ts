@@ -238,11 +238,11 @@ export class Peers {
     const unit = this.#units[shard];
     const heir = unit?.log.status.followers.find(({ id }) => id === to);
     if (unit?.shard.isLeading !== true)
-      throw new ParleyError('NOT_LEADER', `shard ${shard} is not led by this node any more`);
+      throw new ParleyError('NOT_LEADER', `this node no longer leads shard ${shard}`);
     if (heir === undefined || !isWell(heir, unit.log.status) || !this.#wishes.mayLead(to))
       throw new ParleyError(
         'SHARD_UNAVAILABLE',
-        `node ${to} cannot lead shard ${shard} now: it is drained, away or far behind`,
+        `node ${to} cannot lead shard ${shard} now: it is drained, unavailable or far behind`,
       );
     this.#links.wish(to, LEADERS_FLAG.keep, shard);
     this.#wishes.released(shard);
@@ -253,7 +253,7 @@ export class Peers {
       if (clock.monotonicMs() > untilMs)
         throw new ParleyError(
           'SHARD_UNAVAILABLE',
-          `node ${to} did not take shard ${shard} in time`,
+          `node ${to} did not take over shard ${shard} in time`,
         );
       this.#arm();
       await new Promise<void>((done) => timers.after(HAND_OVER_LOOK_MS, done));
@@ -380,7 +380,7 @@ export class Peers {
         } catch (error) {
           const { log } = this.#options;
           this.#refusedFrames++;
-          log.warn('another store sent what cannot be read', { cause: String(error) });
+          log.warn('received invalid data from another store', { cause: String(error) });
           link.close(toParleyError(error));
         }
       },
@@ -454,7 +454,7 @@ export class Peers {
     if (unit === undefined) return;
     if (message.kind === 'heartbeat') this.#transfers?.arrivals.counted(shard, message.from);
     if (unit.log.isForeign(message))
-      throw new ParleyError('MALFORMED', 'a replica acknowledges what was never written');
+      throw new ParleyError('MALFORMED', 'a replica acknowledged entries that were never written');
     // Entries stay in memory until they are applied and flushed. The leader resends any that are dropped here.
     if (message.kind === 'append' && message.entries.length > 0 && this.#isFull(unit)) return;
     try {

@@ -132,7 +132,7 @@ export class StateArrivals {
     this.#heardMs = this.#nowMs;
     for (const [shard, { members }] of lacking) this.#lacking.set(shard, { members, from: 0 });
     if (this.lacking > 0)
-      log.warn('shards wait for their state from other nodes', { shards: this.lacking });
+      log.warn('shards are waiting for their state from other nodes', { shards: this.lacking });
     // The previous process may have exited before it finished dropping the state.
     for (const shard of lacking.keys()) if (this.isAbsent(shard)) this.#drop(shard);
     this.#asker = timers.every(ASK_MS, () => {
@@ -146,7 +146,7 @@ export class StateArrivals {
     const { shard } = unit.shard;
     if (this.#lacking.has(shard) || unit.shard.isStopped) return;
     const { log } = this.#parts;
-    log.error('the disk lost what it had synced: the shard comes anew from other nodes', { shard });
+    log.error('the disk lost synced data: restoring the shard from other nodes', { shard });
     this.refetch(unit);
   }
 
@@ -167,7 +167,7 @@ export class StateArrivals {
   leave(unit: ShardUnit): void {
     const { shard } = unit.shard;
     if (this.#lacking.has(shard) || this.#leaving.has(shard) || unit.shard.isLeading) return;
-    this.#parts.log.info('a shard has left this node for others', { shard });
+    this.#parts.log.info('a shard has moved from this node to other nodes', { shard });
     this.#drop(shard);
   }
 
@@ -268,7 +268,7 @@ export class StateArrivals {
       work()
         .catch((error: unknown) => {
           const cause = String(error);
-          this.#parts.log.warn('the state of a shard could not be taken', { shard, cause });
+          this.#parts.log.warn('failed to receive the state of a shard', { shard, cause });
           if (this.#arrivals.get(shard) === arrival) this.#giveUp(shard, arrival);
         })
         .finally(() => {
@@ -330,7 +330,7 @@ export class StateArrivals {
     if (this.#whole === 0 || this.#arrivals.size > 0 || this.#filling !== undefined) return;
     if (this.#nowMs - this.#heardMs < (this.lacking > 0 ? NEXT_MS : LAST_MS)) return;
     this.#whole = 0;
-    this.#parts.log.info('state came from other nodes: the store starts anew with it');
+    this.#parts.log.info('received state from other nodes: restarting the store with it');
     this.#parts.restart();
   }
 

@@ -92,7 +92,7 @@ export class StateComparison {
     this.differences++;
     const { log, replica } = this.#parts;
     if (spans.size === 1)
-      log.error('replicas did different things with the same entries of a shard', {
+      log.error('replicas diverged after applying the same entries of a shard', {
         shard,
         through: end,
         replica,
@@ -101,7 +101,9 @@ export class StateComparison {
     const { voters } = unit.log.status.configuration;
     const agreeing = voters.filter((id) => others.get(id) === checksum).length;
     if (2 * agreeing > voters.length && !this.#wrong.has(unit)) {
-      log.error('the state of a shard is wrong here: it comes anew from other nodes', { shard });
+      log.error('the state of a shard is incorrect on this node: restoring it from other nodes', {
+        shard,
+      });
       this.#wrong.add(unit);
       this.#replace(unit);
     }

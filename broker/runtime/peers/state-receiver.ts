@@ -80,7 +80,8 @@ export class StateReceiver {
   }
 
   #isNext(number: number): void {
-    if (number !== this.#expected) throw new RangeError(`part ${number}, not ${this.#expected}`);
+    if (number !== this.#expected)
+      throw new RangeError(`received part ${number}, expected ${this.#expected}`);
     this.#expected++;
   }
 

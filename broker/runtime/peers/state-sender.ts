@@ -127,7 +127,9 @@ export class StateSender {
     const { timers, shard } = this.#parts;
     while (!isSo()) {
       if (this.#isEnded)
-        throw new ParleyError('SHARD_UNAVAILABLE', 'the other replica takes no state', { shard });
+        throw new ParleyError('SHARD_UNAVAILABLE', 'the other replica is not accepting state', {
+          shard,
+        });
       let timer: Timer | undefined;
       await new Promise<void>((done) => {
         this.#wake = done;

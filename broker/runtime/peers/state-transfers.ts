@@ -115,7 +115,7 @@ export class StateTransfers {
       await to.sender.run();
       isSent = true;
     } catch (error) {
-      log.info('a replica did not take the state of a shard', { shard, cause: String(error) });
+      log.info('a replica did not accept the state of a shard', { shard, cause: String(error) });
     } finally {
       flusher.release(shard);
       this.#sentBytes += to.sender.bytes;
@@ -124,7 +124,7 @@ export class StateTransfers {
     }
     const ms = Math.round(clock.monotonicMs() - startedMs);
     if (isSent)
-      log.info('a replica was sent the state of a shard', {
+      log.info('sent the state of a shard to a replica', {
         shard,
         to: to.to,
         bytes: to.sender.bytes,
@@ -144,7 +144,7 @@ export class StateTransfers {
     for (;;) {
       await shard.readIndex();
       if (log.leaderTerm !== leaderTerm)
-        throw new ParleyError('NOT_LEADER', 'another term began', { shard: shard.shard });
+        throw new ParleyError('NOT_LEADER', 'a new term has started', { shard: shard.shard });
       if (shard.applied >= index) return;
       await new Promise<void>((done) => timers.after(SETTLE_LOOK_MS, done));
     }

@@ -298,7 +298,7 @@ export class Shard implements ShardLogEvents {
     if (this.isStopped) return;
     this.#stoppedAt = index;
     this.#hasFailed = true;
-    this.#parts.log.error('a shard has stopped on a fault in apply', {
+    this.#parts.log.error('a shard stopped after an error while applying an entry', {
       shard: this.shard,
       index,
       cause: String(cause),

@@ -89,7 +89,11 @@ export class SnapshotFetcher {
       if (cause === want.told || isStopped()) return;
       want.told = cause;
       if (isDamage(error)) log.error(DAMAGED, { shard, cause });
-      else log.warn('a shard waits for a snapshot, or for a node that has it', { shard, cause });
+      else
+        log.warn('a shard is waiting for a snapshot or for a node that holds the shard', {
+          shard,
+          cause,
+        });
     }
   }
 
@@ -108,22 +112,24 @@ export class SnapshotFetcher {
     };
     const folder = `${options.files.label}/${shard}`;
     if (snapshot === undefined)
-      return refuse(`${folder} holds none: has this node the media storage of the others?`);
+      return refuse(
+        `${folder} has no snapshot: check that this node uses the same media storage as the others`,
+      );
     if (!(await options.areOurs()))
-      return refuse(`${folder} is of another cluster, or of this one before it was restored`);
+      return refuse(
+        `${folder} belongs to another cluster, or to this cluster before it was restored`,
+      );
     const url = engines.urlFor(snapshot.keeper.url);
     const tail = await engines.using(url, (engine) => tailBehind(snapshot, engine, recordSeal));
-    if (tail === 'left') return refuse('its log has left the engine since the last snapshot');
+    if (tail === 'left') return refuse('its log has moved off the engine since the last snapshot');
     // A single node is exempt: it cannot vote for another replica, and the snapshot lets it recover.
     if (tail === 'lost' && this.#parts.nodes.length > 1)
-      return refuse(
-        'the engine has less than the last snapshot: it was emptied, or has lost records',
-      );
+      return refuse('the engine is behind the last snapshot: it was emptied or has lost records');
     if (tail === 'trimmed')
       return refuse(
-        `the engine is trimmed beyond ${folder}/${snapshot.name}, and there is no newer one`,
+        `the engine is trimmed beyond ${folder}/${snapshot.name}, and there is no newer snapshot`,
       );
-    for (const cause of faults) log.warn('an older snapshot is taken', { shard, cause });
+    for (const cause of faults) log.warn('falling back to an older snapshot', { shard, cause });
     return snapshot;
   }
 
@@ -145,9 +151,9 @@ export class SnapshotFetcher {
     }
     this.taken++;
     const ms = Math.round(clock.monotonicMs() - startedMs);
-    log.info('a shard came from its snapshot', { shard, index: at.index, bytes, ms });
+    log.info('restored a shard from its snapshot', { shard, index: at.index, bytes, ms });
   }
 }
 
 const DAMAGED =
-  'a shard cannot come from its snapshot: put the file back from a copy, or start a node that has the shard, which writes a new one';
+  'cannot restore a shard from its snapshot: restore the file from a copy, or start a node that holds the shard so that it writes a new one';

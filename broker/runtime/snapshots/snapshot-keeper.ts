@@ -39,7 +39,7 @@ const AFTER_FAILURE_MS = 5000;
 /** How often to verify that the files of the latest snapshot still exist. */
 const LIST_MS = 600_000;
 const CHANCE_BYTES = 4;
-const OF_NO_USE = 'a snapshot is of no use: a new one is written';
+const OF_NO_USE = 'a snapshot is unusable: writing a new one';
 
 export class SnapshotKeeper {
   readonly #parts: SnapshotParts;
@@ -82,13 +82,10 @@ export class SnapshotKeeper {
         known.listedMs = -Infinity;
         known.failedMs = clock.monotonicMs();
         if (failedMs === 0 && !isStopped())
-          log.warn(
-            'the snapshots of a shard are not kept up: its log is not trimmed until they are',
-            {
-              shard: unit.shard.shard,
-              cause: messageOf(error),
-            },
-          );
+          log.warn('snapshots of a shard are failing: its log is not trimmed until they succeed', {
+            shard: unit.shard.shard,
+            cause: messageOf(error),
+          });
       }
     }
     this.#tellCleared();
@@ -146,7 +143,7 @@ export class SnapshotKeeper {
     const { snapshots, faults } = await this.#shelf.find(shard);
     const newest = snapshots.find(({ keeper }) => keeper.era === eraOf(known.term));
     const before = known.newest?.name ?? '';
-    const gone = `${options.files.label}/${shard}/${before} is gone`;
+    const gone = `${options.files.label}/${shard}/${before} is missing`;
     const cause = faults[0] ?? ((newest?.name ?? '') < before ? gone : undefined);
     if (cause !== undefined) log.warn(OF_NO_USE, { shard, cause });
     known.newest = cause !== undefined || newest?.name === known.damaged ? undefined : newest;
@@ -271,5 +268,6 @@ export class SnapshotKeeper {
 }
 
 const CLEARED =
-  'the clean-up after the move has ended: snapshots and records on the engine are removed';
-const STILL_THERE = 'the engine that a log has left still holds its records: remove them there';
+  'cleanup after the move has finished: the snapshots and the records on the engine were removed';
+const STILL_THERE =
+  'the previous log engine still holds the records of a moved log: remove them manually';

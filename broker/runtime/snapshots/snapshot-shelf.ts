@@ -137,10 +137,10 @@ export class SnapshotShelf {
     try {
       input = new ByteReader(seal.unwrap(sealed));
     } catch (cause) {
-      throw damage('is damaged, or was sealed with another key file', cause);
+      throw damage('is damaged, or was encrypted with a different key file', cause);
     }
     if (input.u8() !== VERSION) throw damage('was written by a newer version of Parley');
-    if (input.text() !== path) throw damage('is another file under this name');
+    if (input.text() !== path) throw damage('does not match its file name');
     return input.rest();
   }
 }

@@ -153,9 +153,7 @@ describe('snapshots of logs on an engine', () => {
       site.on.logs.shards.flatMap(({ records }) => records),
       [],
     );
-    await site.until(() =>
-      site.told.some((line) => line.startsWith('the clean-up after the move')),
-    );
+    await site.until(() => site.told.some((line) => line.startsWith('cleanup after the move')));
     await site.on.agree();
   });
 
@@ -171,7 +169,7 @@ describe('snapshots of logs on an engine', () => {
     on.cluster.kill(1);
     site.url = ENGINE_URL;
     await site.wipe([2], [2, 3]);
-    await site.heard(/its log has left the engine/);
+    await site.heard(/its log has moved off the engine/);
     await on.cluster.advance(5000);
     assert.equal(on.leader, 0);
     // Empty the engine, which is no longer needed. There is still no leader.
@@ -215,7 +213,7 @@ describe('snapshots of logs on an engine', () => {
     await site.on.cluster.advance(12_000);
     assert.equal(site.log.trimmed, 0);
     assert.equal(
-      site.said.filter((line) => /not kept up.*media storage is away/.test(line)).length,
+      site.said.filter((line) => /are failing.*media storage is away/.test(line)).length,
       2,
     );
     const failing = () => site.on.cluster.node(1).store.peerCounts.snapshots?.failing;
@@ -233,7 +231,7 @@ describe('snapshots of logs on an engine', () => {
     const { trimmed } = site.log;
     const part = site.wholes[1]?.replace('whole', '2') ?? '';
     site.storage.files.set(part, flipped(site.storage.files.get(part)));
-    await site.heard(new RegExp(`of no use.*memory/${part} is damaged`));
+    await site.heard(new RegExp(`is unusable.*memory/${part} is damaged`));
     assert.equal(site.log.trimmed, trimmed);
     await site.until(() => !site.files.includes(part));
     await site.wipe([1]);
@@ -249,14 +247,14 @@ describe('snapshots of logs on an engine', () => {
     site.storage.files.set(part, flipped(site.storage.files.get(part)));
     await site.wipe([1]);
     await site.on.agree();
-    await site.heard(new RegExp(`an older snapshot is taken.*${part} is damaged`));
+    await site.heard(new RegExp(`falling back to an older snapshot.*${part} is damaged`));
   });
 
   const SPOILED: Readonly<Record<string, (files: Map<string, Uint8Array>, part: string) => void>> =
     {
       'is damaged': (files, part) => files.set(part, flipped(files.get(part))),
       'is missing': (files, part) => files.delete(part),
-      'is another file': (files, part) =>
+      'does not match its file name': (files, part) =>
         files.set(part, files.get(part.replace(/2$/, '1')) ?? assert.fail()),
     };
   for (const [words, spoil] of Object.entries(SPOILED))
@@ -268,7 +266,9 @@ describe('snapshots of logs on an engine', () => {
       const sound = files.get(part) ?? assert.fail();
       spoil(files, part);
       await site.wipe([1]);
-      await site.heard(new RegExp(`cannot come from its snapshot.*memory/${part} ${words}`));
+      await site.heard(
+        new RegExp(`cannot restore a shard from its snapshot.*memory/${part} ${words}`),
+      );
       await site.on.cluster.advance(12_000);
       assert.equal(site.on.leader, 0);
       files.set(part, sound);
@@ -281,7 +281,7 @@ describe('snapshots of logs on an engine', () => {
     site.on.cluster.kill(1);
     await site.wipe([2, 3], [2]);
     site.storage.files.clear();
-    await site.heard(/waits for a snapshot.*memory\/\d holds none/);
+    await site.heard(/waiting for a snapshot.*memory\/\d has no snapshot/);
     await site.on.cluster.revive(1);
     await site.on.agree();
     await site.until(() => site.wholes.length === 1);

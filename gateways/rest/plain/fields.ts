@@ -11,7 +11,7 @@ export function onlyFields(fields: Fields, known: readonly string[]): void {
 export function textField(fields: Fields, name: string): string {
   const value = fields[name];
   if (value === undefined || value === null) return '';
-  if (typeof value !== 'string') throw badField(name, 'is not text');
+  if (typeof value !== 'string') throw badField(name, 'must be a string');
   return value;
 }
 
@@ -22,7 +22,7 @@ export function isGiven(fields: Fields, name: string): boolean {
 
 export function need(fields: Fields, name: string): string {
   const value = textField(fields, name);
-  if (value === '') throw badField(name, 'is missing');
+  if (value === '') throw badField(name, 'is required');
   return value;
 }
 
@@ -32,7 +32,8 @@ export function countField(fields: Fields, name: string): number {
   if (value === undefined || value === null || value === '') return 0;
   // Do not coerce objects, which could define a conversion that throws.
   const count = typeof value === 'string' || typeof value === 'number' ? Number(value) : Number.NaN;
-  if (!Number.isSafeInteger(count) || count < 0) throw badField(name, 'is not a count');
+  if (!Number.isSafeInteger(count) || count < 0)
+    throw badField(name, 'must be a non-negative integer');
   return count;
 }
 
@@ -44,7 +45,7 @@ export const PLACE_FIELDS: readonly string[] = [...CONVERSATION_NAMES, ...USER_N
 /** Returns the target conversation. The field has four aliases, and exactly one of them must be set. */
 export function conversationOf(fields: Fields): string {
   const place = placeOf({ ...fields, user_id: undefined, receiver_id: undefined });
-  if (place === '') throw badField('group_id', 'is missing');
+  if (place === '') throw badField('group_id', 'is required');
   return place;
 }
 
@@ -57,7 +58,7 @@ export function placeOf(fields: Fields): string {
     given.push(user === '' ? '' : `direct:${user}`);
   }
   const named = given.filter((place) => place !== '');
-  if (named.length > 1) throw badField('receiver_id', 'and a conversation id exclude each other');
+  if (named.length > 1) throw badField('receiver_id', 'cannot be combined with a conversation ID');
   return named[0] ?? '';
 }
 

@@ -360,7 +360,7 @@ describe('plain API (case 55)', () => {
     });
     assert.deepEqual(
       [odd.json['reason'], odd.json['message']],
-      ['UNKNOWN_FIELD', 'status is none of online, away, busy, invisible'],
+      ['UNKNOWN_FIELD', 'status must be one of online, away, busy, invisible'],
     );
   });
 

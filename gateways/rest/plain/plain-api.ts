@@ -225,7 +225,7 @@ export class PlainApi {
         : {}),
       ...(isGiven(fields, 'status_text') ? { statusText: textField(fields, 'status_text') } : {}),
     };
-    if (Object.keys(change).length === 0) throw badField('status', 'is missing');
+    if (Object.keys(change).length === 0) throw badField('status', 'is required');
     if (change.statusText !== undefined)
       mustBeOffered('Users.UpdateMe', { updateMask: ['statusText'] }, this.#surroundings);
     const status = await this.#identity.setStatus(caller, change);
@@ -260,7 +260,7 @@ export class PlainApi {
 
   async #createGroup(fields: Fields, context: PlainContext): Promise<Answer> {
     const members = fields['member_ids'] ?? [];
-    if (!Array.isArray(members)) throw badField('member_ids', 'is not a list');
+    if (!Array.isArray(members)) throw badField('member_ids', 'must be an array');
     const requestId = context.key || encodeUuid(newRawId(this.#surroundings.wallMs()));
     const request = { requestId, name: need(fields, 'group_name'), members };
     const { json, replayed } = await this.#calls.call('Conversations.Create', request, context);

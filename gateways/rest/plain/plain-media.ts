@@ -66,7 +66,8 @@ export class PlainMedia {
       );
     if (json['state'] === 'processing')
       throw new ParleyError('MEDIA_NOT_READY', 'the file is being processed: try again shortly');
-    if (location === '') throw new ParleyError('MEDIA_NOT_READY', 'the file has not arrived yet');
+    if (location === '')
+      throw new ParleyError('MEDIA_NOT_READY', 'the file has not been fully uploaded yet');
     return { status: 302, json: { media_id: mediaId, media_url: location }, headers: { location } };
   }
 
@@ -82,7 +83,7 @@ export class PlainMedia {
   async upload(request: HttpRequest, fields: Fields, context: CallerContext): Promise<Answer> {
     const mediaId = textField(fields, 'media_id');
     const length = Number(headerOf(request, 'content-length') || Number.NaN);
-    if (!(length > 0)) throw badField('Content-Length', 'is missing');
+    if (!(length > 0)) throw badField('Content-Length', 'is required');
     if (mediaId === '') return this.#form(request, length, context);
     const { json } = await this.#calls.call('Media.OpenParts', { mediaId }, context);
     const partBytes = numberOf(json['partBytes']);
@@ -113,10 +114,10 @@ export class PlainMedia {
       );
       // Do not report success until the form ends, because a second file may follow the first.
       form.on('finish', () => {
-        if (stored === undefined) fail(badField('file', 'is missing'));
+        if (stored === undefined) fail(badField('file', 'is required'));
         else stored.then(done, fail);
       });
-      form.on('error', () => fail(new ParleyError('MALFORMED', 'the form cannot be read')));
+      form.on('error', () => fail(new ParleyError('MALFORMED', 'the form cannot be parsed')));
     });
     // On an error, respond immediately and discard the rest of the body.
     await Promise.race([fed(request.body, form), answered]);
@@ -144,7 +145,7 @@ export class PlainMedia {
       sizeBytes += part.length;
       await media.takeMediaPart(userId, mediaId, number, part);
     }
-    if (sizeBytes === 0) throw badField('file', 'is empty');
+    if (sizeBytes === 0) throw badField('file', 'must not be empty');
     await media.fitMedia(userId, mediaId, sizeBytes);
     await this.#calls.call('Media.Complete', { mediaId }, context);
     const json = { media_id: mediaId, media_url: `/media/${mediaId}`, upload_url: null };
@@ -153,7 +154,7 @@ export class PlainMedia {
 
   #port(): MediaPort {
     if (this.#media === undefined)
-      throw new ParleyError('FEATURE_DISABLED', 'this server takes no files');
+      throw new ParleyError('FEATURE_DISABLED', 'file uploads are disabled on this server');
     return this.#media;
   }
 }

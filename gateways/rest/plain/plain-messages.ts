@@ -73,7 +73,7 @@ export class PlainMessages {
     if (sender !== '' && sender !== caller.userId)
       throw new ParleyError('SENDER_MISMATCH', 'sender_id is not the signed-in user', {});
     const to = placeOf(fields);
-    if (to === '') throw badField('receiver_id', 'or group_id is missing');
+    if (to === '') throw badField('receiver_id', 'or group_id is required');
     const request = {
       to,
       clientMessageId: context.key,
@@ -129,7 +129,7 @@ export class PlainMessages {
   async #oneMessage(fields: Fields, context: Context): Promise<Answer> {
     onlyFields(fields, [...PLACE_FIELDS, 'message_id']);
     const place = placeOf(fields);
-    if (place === '') throw badField('conversation_id', 'is missing');
+    if (place === '') throw badField('conversation_id', 'is required');
     const messageId = need(fields, 'message_id');
     const sequence = messageSequence(parseId('msg', messageId, 'message_id'));
     const conversation = await this.#conversation(place, context);
@@ -139,8 +139,7 @@ export class PlainMessages {
     const found = listOf(json['messages']).filter(
       (message) => message['messageId'] === messageId && isWritten(message),
     );
-    if (found.length === 0)
-      throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message that you may see');
+    if (found.length === 0) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');
     const messages = await this.#columns(found, conversation, context);
     return { status: 200, json: { messages, unread_count: unreadOf(conversation) } };
   }
@@ -366,9 +365,9 @@ function messageOf(fields: Fields): Fields {
   const type = oneOf(textField(fields, 'message_type'), MESSAGE_TYPES, 'message_type');
   const content = textField(fields, 'content');
   const mediaId = textField(fields, 'media_id');
-  if (type !== 'text' && mediaId === '') throw badField('media_id', 'is missing');
+  if (type !== 'text' && mediaId === '') throw badField('media_id', 'is required');
   if (type === 'text' && mediaId !== '')
-    throw badField('media_id', 'belongs to the message_type media or document');
+    throw badField('media_id', 'requires the message_type media or document');
   return content === '' ? {} : { text: { body: content } };
 }
 
@@ -418,7 +417,7 @@ function encodeAck(marks: readonly Mark[], epoch: number): string {
 
 /** Returns an empty list for an ack issued before a restore, because its sequences may now refer to other messages. */
 function decodeAck(ack: string, epoch: number): readonly Mark[] {
-  const refused = new ParleyError('BAD_CURSOR', 'ack is not one that this server gave', {
+  const refused = new ParleyError('BAD_CURSOR', 'ack was not issued by this server', {
     field: 'ack',
   });
   const bytes = fromBase64Url(ack);
