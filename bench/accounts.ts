@@ -83,7 +83,7 @@ export function renewals(base: string, account: Account): () => Promise<string> 
   let { refreshToken } = account;
   return async () => {
     const answer = await call(base, 'POST', '/v1/auth/refresh', { body: { refreshToken } });
-    const renewed = accountOf(`a refresh for ${account.userId}`, answer);
+    const renewed = accountOf(`token refresh for ${account.userId}`, answer);
     refreshToken = renewed.refreshToken;
     return renewed.accessToken;
   };
@@ -115,7 +115,7 @@ export async function makeGroup(base: string, members: readonly Account[]): Prom
   const ask = async (path: string, body: object): Promise<Called['body']> => {
     const answer = await call(base, 'POST', path, { body, token });
     if (answer.status < 300) return answer.body;
-    throw new TypeError(`group refused: ${answer.status} ${JSON.stringify(answer.body)}`);
+    throw new TypeError(`cannot create a group: ${answer.status} ${JSON.stringify(answer.body)}`);
   };
   const ids = others.map(({ userId }) => userId);
   const first = ids.slice(0, ADDED_AT_ONCE);
@@ -134,7 +134,8 @@ export async function textsIn(base: string, reader: Account, of: string): Promis
   for (let after = 0; ; ) {
     const path = `/v1/conversations/${of}/messages?limit=200&after=${after}`;
     const { status, body } = await call(base, 'GET', path, { token: reader.accessToken });
-    if (status !== 200) throw new TypeError(`history refused: ${status} ${JSON.stringify(body)}`);
+    if (status !== 200)
+      throw new TypeError(`cannot read history: ${status} ${JSON.stringify(body)}`);
     const { messages = [], head } = body as Page;
     for (const { content } of messages) texts.push(content?.message?.text?.body ?? '');
     after = Number(messages.at(-1)?.sequence ?? Infinity);

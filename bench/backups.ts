@@ -71,7 +71,8 @@ async function fill(bytes: number, write: Write): Promise<void> {
     const guessed = Math.ceil((bytes - sent) / FILL_BYTES_PER_SECOND);
     const seconds = Math.min(FILL_SECONDS_MAX, Math.max(FILL_SECONDS_MIN, guessed));
     const { sendsPerSecond, refusals } = await write({ warmSeconds: 0, seconds }, FILL_BYTES);
-    if (sendsPerSecond === 0) throw new TypeError(`nothing is stored: ${JSON.stringify(refusals)}`);
+    if (sendsPerSecond === 0)
+      throw new TypeError(`no messages were stored: ${JSON.stringify(refusals)}`);
     sent += sendsPerSecond * seconds * FILL_BYTES;
   }
 }
@@ -93,7 +94,7 @@ async function takeTurns(
   }
   if (turns.length > 0) return turns;
   await backup.made;
-  throw new TypeError('the backup ended in the first turn: give more --megabytes');
+  throw new TypeError('the backup finished in the first round: increase --megabytes');
 }
 
 /** A backup in progress whose process can be paused and resumed. */

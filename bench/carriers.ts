@@ -19,7 +19,8 @@ const WARM_SECONDS = 2;
 const UNARY = '/parley.client.v1.MessagesService/Send';
 
 export async function carriers(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  if (options.url !== undefined) throw new TypeError('it starts both servers: leave --url out');
+  if (options.url !== undefined)
+    throw new TypeError('this scenario starts both servers: omit --url');
   if (options.turns === 0) throw new TypeError('--turns must be at least 1');
   const secured = await startServer({
     ...tlsSettings(),
@@ -63,7 +64,7 @@ async function sendsPerSecond(
   const timing = { warmSeconds: WARM_SECONDS, seconds: options.seconds };
   const figures = await runLoads(server, [load], timing);
   if (figures.lost + figures.duplicates + figures.disorder > 0)
-    throw new TypeError(`${options.carrier} lost, doubled or mixed up rows`);
+    throw new TypeError(`${options.carrier} lost, duplicated or reordered rows`);
   return figures.sendsPerSecond;
 }
 

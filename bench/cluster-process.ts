@@ -85,7 +85,7 @@ export class ClusterProcess implements Cluster {
   async kill({ id, pid }: ClusterNode): Promise<void> {
     const before = this.#said.length;
     process.kill(pid, 'SIGKILL');
-    while (!this.#said.slice(before).includes(`node ${id} ended by SIGKILL`))
+    while (!this.#said.slice(before).includes(`node ${id} was killed by SIGKILL`))
       await new Promise((done) => setTimeout(done, LOOK_MS));
   }
 
@@ -96,7 +96,7 @@ export class ClusterProcess implements Cluster {
       if (node !== undefined && node.pid !== killed.pid) return node;
       await new Promise((done) => setTimeout(done, LOOK_MS));
     }
-    throw new TypeError(`node ${killed.id} did not serve again:\n${this.#said}`);
+    throw new TypeError(`node ${killed.id} did not become ready again:\n${this.#said}`);
   }
 
   /** Deletes the node's data to simulate a disk replacement. Call this right after killing the node. */
@@ -113,7 +113,8 @@ export class ClusterProcess implements Cluster {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     const [code] = (await once(child, 'exit')) as [number | null];
-    if (code !== 0) throw new TypeError(`parley ${command.join(' ')} ended with ${String(code)}`);
+    if (code !== 0)
+      throw new TypeError(`parley ${command.join(' ')} exited with code ${String(code)}`);
   }
 
   /** Stops all processes and removes the data. */
@@ -148,7 +149,7 @@ export async function startCluster(
         wal: each.reduce((sum, { wal }) => sum + wal, 0),
       };
     },
-    restart: () => Promise.reject(new TypeError('a cluster is not started again as a whole')),
+    restart: () => Promise.reject(new TypeError('restarting a whole cluster is not supported')),
     serviceToken: tokenGiven,
     told: noCommands,
     stop: () => cluster.remove(),
@@ -172,7 +173,7 @@ export async function settled(server: ServerUnderLoad): Promise<ServerUnderLoad>
       if (led.join() === before && Math.max(...led) - Math.min(...led) <= 1) return server;
       await new Promise((done) => setTimeout(done, SETTLED_AFTER_MS));
     }
-    throw new TypeError(`the nodes do not come to lead equal shares: ${led.join(', ')}`);
+    throw new TypeError(`shard leadership did not balance across the nodes: ${led.join(', ')}`);
   } catch (error) {
     await server.stop();
     throw error;

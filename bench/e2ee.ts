@@ -132,7 +132,7 @@ class Talk {
     this.#seen = page.at(-1)?.sequence ?? this.#seen;
     return timed(async () => {
       const { closed } = await this.#bob.open(this.#id, page);
-      if (closed > 0) throw new TypeError(`${closed} messages do not open`);
+      if (closed > 0) throw new TypeError(`${closed} messages could not be decrypted`);
     });
   }
 }

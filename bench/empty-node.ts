@@ -21,7 +21,7 @@ export async function emptyNode(
 ): Promise<Report> {
   const logged = (): Promise<number> => metric(server, 'parley_store_engine_bytes_total');
   if (server.loseDisk === undefined || (await logged()) === 0)
-    throw new TypeError('empty needs --log-url, and one node');
+    throw new TypeError('the empty scenario requires --log-url and a single node');
   while ((await logged()) < options.megabytes * MB) await people.write(WRITE_SECONDS);
   const megabytes = Math.round((await logged()) / MB);
   const heads = await headsOf(server.url, people.users);
@@ -30,8 +30,10 @@ export async function emptyNode(
   for (;;) {
     const found = await headsOf(url, people.users);
     if (found?.join() === heads.join()) break;
-    if (found !== undefined) throw new TypeError('the node serves, but not what it had');
-    if (performance.now() - beganMs > SERVES_MS_MAX) throw new TypeError('the node does not serve');
+    if (found !== undefined)
+      throw new TypeError('the node is ready, but its data differs from before');
+    if (performance.now() - beganMs > SERVES_MS_MAX)
+      throw new TypeError('the node did not become ready');
     await sleep(LOOK_MS);
   }
   return {

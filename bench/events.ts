@@ -61,7 +61,7 @@ class Follower {
       signal: this.#stop.signal,
     });
     if (response.body === null || !response.ok)
-      throw new TypeError(`no stream of events: ${response.status}`);
+      throw new TypeError(`cannot open the event stream: ${response.status}`);
     let chunks: Uint8Array[] = [];
     let size = 0;
     let wanted = ENVELOPE_BYTES;
@@ -88,7 +88,7 @@ class Follower {
     do await sleep(100);
     while (performance.now() - this.lastMs < QUIET_MS);
     if (this.events === before || this.#failure !== undefined)
-      throw new TypeError('events did not come', { cause: this.#failure });
+      throw new TypeError('the events did not arrive', { cause: this.#failure });
   }
 
   stop(): Promise<void> {

@@ -34,7 +34,8 @@ interface Commits {
 
 export async function failover(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { cluster } = server;
-  if (cluster === undefined) throw new TypeError('failover needs --nodes 3, and no --url');
+  if (cluster === undefined)
+    throw new TypeError('failover requires --nodes 3 and does not support --url');
   const users = await makeUsers(server.url, 'failover', 2 * SENDERS);
   const strike = options.drain ? drain : kill;
   const pausesMs: number[] = [];
@@ -102,7 +103,7 @@ async function leaderOf(cluster: Cluster): Promise<ClusterNode> {
       if ((await metricOf(node.url, 'parley_store_shards_led')) > 0) return node;
     await sleep(LOOK_MS);
   }
-  throw new TypeError('no node leads');
+  throw new TypeError('no node is a leader');
 }
 
 interface Writing {

@@ -185,7 +185,7 @@ function tell(generator: ChildProcess, message: ToGenerator): void {
 function next(generator: ChildProcess, wanted: FromGenerator['is']): Promise<FromGenerator> {
   return new Promise((done, fail) => {
     const exited = (code: number | null): void =>
-      fail(new TypeError(`a generator ended with code ${code}`));
+      fail(new TypeError(`a load generator exited with code ${code}`));
     const heard = (message: FromGenerator): void => {
       if (message.is === 'failed') fail(new TypeError(message.why));
       if (message.is !== wanted) return;

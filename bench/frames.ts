@@ -180,7 +180,7 @@ export class In {
       this.value = this.#at;
       this.until = this.#at + length;
       this.#at = this.until;
-    } else throw new TypeError(`wire type ${this.wire}`);
+    } else throw new TypeError(`unsupported wire type ${this.wire}`);
     return true;
   }
 

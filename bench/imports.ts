@@ -19,7 +19,7 @@ const LOOK_MS = 200;
 
 export async function imports(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   if (server.pid === undefined)
-    throw new TypeError('an import is measured on a server that is started here');
+    throw new TypeError('the import scenario starts its own server: omit --url');
   const { pid } = server;
   const folder = mkdtempSync(join(tmpdir(), 'parley-bench-import-'));
   const file = join(folder, 'messages.jsonl');

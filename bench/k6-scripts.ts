@@ -68,7 +68,7 @@ export async function runK6(
     return 1;
   }
   if (!K6_SCRIPTS.includes(script))
-    throw new TypeError(`no script ${script}; there are ${K6_SCRIPTS.join(', ')}`);
+    throw new TypeError(`unknown script ${script}; available scripts: ${K6_SCRIPTS.join(', ')}`);
   const settings: Record<string, number> = {};
   for (const [setting, option] of SETTINGS)
     if (isGiven(option)) settings[setting] = options[option];

@@ -163,10 +163,10 @@ export class LoadClient {
   #closed(code: number): void {
     clearTimeout(this.#marksTimer);
     clearTimeout(this.#renewal);
-    this.#refused?.(new TypeError(`the server ended a connection with ${code}`));
+    this.#refused?.(new TypeError(`the server closed a connection with code ${code}`));
     for (const answer of this.#answers.values()) answer('closed', String(code));
     this.#answers.clear();
-    for (const { failed } of this.#results.values()) failed(`closed with ${code}`);
+    for (const { failed } of this.#results.values()) failed(`connection closed with code ${code}`);
     this.#results.clear();
     this.#events.closed(code);
   }

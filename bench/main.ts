@@ -28,7 +28,7 @@ type RunOptions = BenchOptions & {
 
 async function run(name: string, options: RunOptions): Promise<void> {
   if (options.logUrl !== undefined && options.runs > 1)
-    program.error('--log-url holds the logs of one server: give each run a place of its own');
+    program.error('--log-url holds the logs of one server: use a separate location for each run');
   const reports: Report[] = [];
   for (let i = 0; i < options.runs; i++) {
     const report = await once(name, options);
@@ -51,7 +51,7 @@ async function once(name: string, options: RunOptions): Promise<Report> {
   // This scenario starts several clusters in sequence.
   if (name === 'capacity') return capacity(options, options.costs);
   const scenario = SCENARIOS[name];
-  if (scenario === undefined) throw new TypeError(`no scenario ${name}`);
+  if (scenario === undefined) throw new TypeError(`unknown scenario ${name}`);
   // When logs are stored in an engine, their snapshots go to media storage, which all nodes share.
   const mediaDir = mkdtempSync(join(tmpdir(), 'parley-bench-media-'));
   const { logUrl } = options;
@@ -100,55 +100,58 @@ function oneOrMore(given: string): number {
 }
 
 const program = new Command('bench')
-  .description('Measures a Parley server; ends with one JSON line.')
+  .description('Benchmarks a Parley server and prints the result as one JSON line.')
   .argument('<scenario>', [...Object.keys(SCENARIOS), 'capacity', 'k6'].join(', '))
   .argument('[script]', `with k6: ${K6_SCRIPTS.join(', ')}`, 'pairs')
-  .option('--url <url>', 'a server that runs already (else one is started here)')
+  .option('--url <url>', 'URL of a running server (default: start one)')
   .addOption(
     new Option(
       '--log-url <url>',
-      'an empty place in a log engine for the server that is started here',
+      'empty log engine location for the benchmark’s own server',
     ).conflicts('url'),
   )
   .addOption(
-    new Option(
-      '--nodes <n>',
-      'nodes of the server that is started here: 1, or 3 and more as one cluster',
-    )
+    new Option('--nodes <n>', 'number of nodes to start: 1, or 3 or more for a cluster')
       .default(1)
       .argParser(oneOrMore),
   )
-  .addOption(number('seconds', SECONDS, `measured time (rate: ${RATE_SECONDS})`))
-  .addOption(number('warm', 4, 'warm-up before it, s'))
+  .addOption(number('seconds', SECONDS, `measurement duration in seconds (rate: ${RATE_SECONDS})`))
+  .addOption(number('warm', 4, 'warm-up duration in seconds'))
   .addOption(number('pairs', 100, 'pairs of users online'))
   .addOption(number('window', 8, 'messages in flight per sender'))
-  .addOption(number('conversations', 100, 'conversations over all pairs'))
-  .addOption(number('rate', 1000, 'sends a second (rate, failover, rejoin, push)'))
-  .addOption(number('kills', 20, 'kills of a leader (failover)'))
-  .option('--drain', 'the leader is drained instead (failover)', false)
-  .addOption(number('away', 600, 'seconds at `rate` that a node misses (rejoin)'))
-  .option('--wiped', 'it loses its disk as well (rejoin)', false)
+  .addOption(number('conversations', 100, 'total conversations across all pairs'))
+  .addOption(number('rate', 1000, 'sends per second (rate, failover, rejoin, push)'))
+  .addOption(number('kills', 20, 'number of times to kill a leader (failover)'))
+  .option('--drain', 'drain the leader instead of killing it (failover)', false)
+  .addOption(number('away', 600, 'seconds of traffic at `rate` that the node misses (rejoin)'))
+  .option('--wiped', 'also wipe the node’s disk (rejoin)', false)
   .addOption(number('members', 500, 'members online (group)'))
-  .addOption(number('megabytes', 1000, 'stored first (backup, empty); of the file (file)'))
-  .addOption(number('messages', 100_000, 'messages to search in, or to bring in (search, import)'))
-  .option('--corpus <folder>', 'real text in the format of `fortune`, not generated words (search)')
-  .addOption(number('accounts', 100_000, 'accounts that an operator looks at (console)'))
+  .addOption(number('megabytes', 1000, 'data to store first (backup, empty), or file size (file)'))
+  .addOption(number('messages', 100_000, 'messages to index or import (search, import)'))
+  .option(
+    '--corpus <folder>',
+    'use real text in `fortune` format instead of generated words (search)',
+  )
+  .addOption(number('accounts', 100_000, 'accounts to create (console)'))
   .addOption(number('connections', 10_000, 'idle connections (idle)'))
-  .addOption(number('devices', 0, 'devices that come back at once; 0 = 2,000 (reconnect)'))
-  .option('--tls', 'with TLS; needs openssl', false)
-  .addOption(number('readers', 16, 'readers at once (history)'))
-  .addOption(number('pages', 0, 'pages a second over all readers; 0 = all they can (history)'))
+  .addOption(number('devices', 0, 'devices that reconnect at once; 0 = 2,000 (reconnect)'))
+  .option('--tls', 'use TLS; requires openssl', false)
+  .addOption(number('readers', 16, 'concurrent readers (history)'))
+  .addOption(number('pages', 0, 'pages per second across all readers; 0 = unlimited (history)'))
   .addOption(number('changed', 10, 'conversations that changed (resume)'))
-  .addOption(number('beside', 0, 'conversations of a second server, measured in turn (spread)'))
-  .addOption(number('turns', 5, 'turns of the two (spread with --beside, pictures)'))
-  .addOption(number('pictures', 50, 'pictures that people send in a minute (pictures)'))
-  .addOption(number('processes', 1, 'generator processes'))
-  .addOption(number('bytes', 1024, 'bytes of a message'))
-  .addOption(number('runs', 1, 'runs, each on a server of its own; the line has their medians'))
-  .option('--costs <file>', 'of `parley capacity --save-costs`; else measured first (capacity)')
-  .option('--no-marks', 'no delivered receipts')
+  .addOption(number('beside', 0, 'conversations on a second server, measured alternately (spread)'))
+  .addOption(number('turns', 5, 'alternating rounds (spread with --beside, pictures)'))
+  .addOption(number('pictures', 50, 'images sent per minute (pictures)'))
+  .addOption(number('processes', 1, 'load generator processes'))
+  .addOption(number('bytes', 1024, 'message size in bytes'))
+  .addOption(number('runs', 1, 'number of runs, each on a new server; the result reports medians'))
+  .option(
+    '--costs <file>',
+    'output of `parley capacity --save-costs`; measured first if omitted (capacity)',
+  )
+  .option('--no-marks', 'do not send delivery receipts')
   .addOption(
-    new Option('--carrier <name>', 'what brings the frames (pairs, rate, single, group)')
+    new Option('--carrier <name>', 'transport to use (pairs, rate, single, group)')
       .choices(['websocket', 'poll', 'connect'])
       .default('websocket'),
   )

@@ -31,7 +31,7 @@ const PART_BYTES = 8_388_736;
 /** Uploads 25-part files one part at a time, as clients do, then downloads them whole. Each phase runs for `seconds`. */
 export async function media(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const [user] = await makeUsers(server.url, 'media', 1);
-  if (user === undefined) throw new TypeError('nobody could sign up');
+  if (user === undefined) throw new TypeError('sign-up failed');
   const token = user.accessToken;
   // Do the client-side work before timing starts.
   const part = randomBytes(PART_BYTES);
@@ -59,7 +59,7 @@ export async function media(server: ServerUnderLoad, options: BenchOptions): Pro
 /** Uploads and downloads one file of size `megabytes`. Samples the server's memory after each part and at the end. */
 export async function largeFile(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const [user] = await makeUsers(server.url, 'large', 1);
-  if (user === undefined) throw new TypeError('nobody could sign up');
+  if (user === undefined) throw new TypeError('sign-up failed');
   const token = user.accessToken;
   const part = randomBytes(PART_BYTES);
   const sha256 = createHash('sha256').update(part).digest('base64');
@@ -80,7 +80,8 @@ export async function largeFile(server: ServerUnderLoad, options: BenchOptions):
     body: {},
   });
   const cameBytes = await fetched(new URL(String(whole.body['url']), server.url));
-  if (cameBytes !== sizeBytes) throw new TypeError(`${cameBytes} of ${sizeBytes} bytes came back`);
+  if (cameBytes !== sizeBytes)
+    throw new TypeError(`downloaded only ${cameBytes} of ${sizeBytes} bytes`);
   const half = Math.ceil(seen.length / 2);
   return {
     fileMb: Math.round(sizeBytes / MB),
@@ -118,7 +119,8 @@ async function open(
     token: user.accessToken,
     body: { mimeType, sizeBytes, parts },
   });
-  if (made.status !== 201) throw new TypeError(`no file was begun: ${JSON.stringify(made.body)}`);
+  if (made.status !== 201)
+    throw new TypeError(`cannot create the upload: ${JSON.stringify(made.body)}`);
   const { media: begun, ...rest } = made.body as unknown as Opened & {
     readonly media: { readonly mediaId: string };
   };
@@ -133,7 +135,7 @@ function put(server: ServerUnderLoad, link: PartLink, bytes: Uint8Array): Promis
     const request = clientOf(url).request(url, { method: 'PUT', headers }, (answer) => {
       answer.resume().on('end', () => {
         if ((answer.statusCode ?? 0) < 300) done(bytes.length);
-        else fail(new TypeError(`a part was refused with ${answer.statusCode}`));
+        else fail(new TypeError(`a part upload failed with HTTP ${answer.statusCode}`));
       });
     });
     request.on('error', fail).end(bytes);
@@ -161,7 +163,7 @@ export async function sendPictures(
   perMinute: number,
 ): Promise<{ readonly end: () => Promise<number> }> {
   const [user] = await makeUsers(server.url, 'pictures', 1);
-  if (user === undefined) throw new TypeError('nobody could sign up');
+  if (user === undefined) throw new TypeError('sign-up failed');
   const picture = await cameraPicture();
   const sha256 = createHash('sha256').update(picture).digest('base64');
   const file = { sizeBytes: picture.length, sha256, mimeType: 'image/jpeg' };

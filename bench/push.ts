@@ -112,6 +112,7 @@ async function register(url: string, away: readonly Away[], service: string): Pr
     const changed = { push: { provider: 'webpush', token: subscription } };
     const path = `/v1/devices/${device?.deviceId}`;
     const { status } = await call(url, 'PATCH', path, { body: changed, token });
-    if (status !== 200) throw new TypeError(`a device was refused: ${status}`);
+    if (status !== 200)
+      throw new TypeError(`device registration failed with HTTP status ${status}`);
   }
 }

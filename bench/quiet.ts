@@ -12,7 +12,7 @@ const SETTLED_MS = 45_000;
 
 export async function quiet(server: ServerUnderLoad, { seconds }: BenchOptions): Promise<Report> {
   const { pid } = server;
-  if (pid === undefined) throw new TypeError('only a server that is started here can be watched');
+  if (pid === undefined) throw new TypeError('this scenario starts its own server: omit --url');
   await oneMessage(server.url);
   const megabytesAtFirst = eachPart(pid, megabytes);
   await sleep(SETTLED_MS);
@@ -33,7 +33,7 @@ async function oneMessage(url: string): Promise<void> {
     token: ana?.accessToken ?? '',
     body: { receiver_id: bob?.userId, content: 'Good night' },
   });
-  if (status >= 300) throw new TypeError(`the message was refused with ${status}`);
+  if (status >= 300) throw new TypeError(`the send failed with HTTP status ${status}`);
 }
 
 type Parts = Readonly<Record<'node' | 'database', number>>;

@@ -76,7 +76,7 @@ async function talk(
     sendsMax: each,
   };
   const { closed, lost } = await runLoads(server, [load], { warmSeconds: 0, seconds: 200 });
-  if (closed + lost > 0) throw new TypeError('not all conversations could be made');
+  if (closed + lost > 0) throw new TypeError('some conversations could not be created');
 }
 
 /** Returns the sync tokens that the users' devices would have stored. */
@@ -114,7 +114,7 @@ async function comeBack(
   let refusals = 0;
   const text = Buffer.from('I am back');
   while ((await outcomeOf(client, direct(peer), text)) !== 'commit') {
-    if (++refusals > TRIES_MAX) throw new TypeError('a send was never taken');
+    if (++refusals > TRIES_MAX) throw new TypeError('a send was rejected on every retry');
     await setTimeout(RETRY_MS);
   }
   const sendMs = performance.now() - liveAt;

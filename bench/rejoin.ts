@@ -27,7 +27,8 @@ interface Writing {
 
 export async function rejoin(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
   const { cluster } = server;
-  if (cluster === undefined) throw new TypeError('rejoin needs --nodes 3, and no --url');
+  if (cluster === undefined)
+    throw new TypeError('rejoin requires --nodes 3 and does not support --url');
   const users = await makeUsers(server.url, 'rejoin', options.pairs * 2);
   const [late, ...others] = cluster.nodes.toReversed() as [ClusterNode, ...ClusterNode[]];
   const writing = { server: without(server, others), users, options };
@@ -36,7 +37,7 @@ export async function rejoin(server: ServerUnderLoad, options: BenchOptions): Pr
   process.kill(late.pid, 'SIGSTOP');
   const missed = Math.round((options.away * options.rate) / options.pairs);
   const away = await write(writing, { window: FILL_WINDOW, sendsMax: missed }, AWAY_SECONDS_MAX);
-  process.stderr.write(`away: ${missed * options.pairs} messages in ${away.seconds} s\n`);
+  process.stderr.write(`missed: ${missed * options.pairs} messages in ${away.seconds} s\n`);
   await cluster.kill(late);
   if (options.wiped) cluster.loseDisk(late);
   const beganMs = now();
@@ -98,5 +99,5 @@ async function untilLevel(
     lacks = each.reduce((sum, one) => sum + one, 0);
     if (lacks <= entries) return now();
   }
-  throw new TypeError(`node ${id} is not level after ${LEVEL_SECONDS_MAX} s`);
+  throw new TypeError(`node ${id} has not caught up after ${LEVEL_SECONDS_MAX} s`);
 }

@@ -53,7 +53,7 @@ export async function resume(server: ServerUnderLoad, options: BenchOptions): Pr
   const whole = await listings(onSocket, options.warm);
   const rest = await listings(overRest(server, me), options.warm);
   const isSame = rest.last.conversations === whole.last.conversations;
-  if (!isSame) throw new TypeError('REST lists other conversations than the connection');
+  if (!isSame) throw new TypeError('REST and the connection list different conversations');
   await writeEach(server, others.slice(0, options.changed), me, options);
   const { syncToken } = whole.last;
   const delta = await timed(onSocket, { pageSize: FIRST_SCREEN, pageToken: '', since: syncToken });
@@ -131,7 +131,7 @@ function overRest(server: ServerUnderLoad, account: Account): ListPage {
     const query = new URLSearchParams({ pageSize: String(pageSize), pageToken, since });
     const path = `/v1/conversations?${query.toString()}`;
     const { status, body } = await call(server.url, 'GET', path, { token: account.accessToken });
-    if (status !== 200) throw new TypeError(`a listing was answered with ${status}`);
+    if (status !== 200) throw new TypeError(`a list request failed with HTTP status ${status}`);
     const conversations = body['conversations'];
     return {
       conversations: Array.isArray(conversations) ? conversations.length : 0,

@@ -89,7 +89,7 @@ export async function indexed(server: ServerUnderLoad, writtenMs: number): Promi
     await sleep(LOOK_MS);
     const sinceMs = performance.now() - writtenMs;
     if ((await metric(server, LAG)) * 1000 < sinceMs) return;
-    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the index does not catch up');
+    if (sinceMs > INDEXED_MS_MAX) throw new TypeError('the search index did not catch up');
   }
 }
 
@@ -108,7 +108,7 @@ async function searches(
       const beganMs = performance.now();
       const path = `/v1/search/messages?query=${encodeURIComponent(source.query())}`;
       const { status, body } = await call(url, 'GET', path, { token });
-      if (status !== 200) throw new TypeError(`a search was refused: ${JSON.stringify(body)}`);
+      if (status !== 200) throw new TypeError(`a search failed: ${JSON.stringify(body)}`);
       delays.add((performance.now() - beganMs) * 1000);
       found += ((body['hits'] ?? []) as readonly unknown[]).length;
     }

@@ -85,7 +85,7 @@ export async function serverAt(url: string): Promise<ServerUnderLoad> {
     pid: undefined,
     readyMs: 0,
     bytesOnDisk: () => ({ state: 0, wal: 0 }),
-    restart: () => Promise.reject(new TypeError('only a server that is started here can be')),
+    restart: () => Promise.reject(new TypeError('cannot restart an external server: omit --url')),
     serviceToken: tokenGiven,
     told: noCommands,
     stop: () => Promise.resolve(),
@@ -95,11 +95,11 @@ export async function serverAt(url: string): Promise<ServerUnderLoad> {
 export function tokenGiven(): Promise<string> {
   const token = process.env['TOKEN'];
   if (token !== undefined) return Promise.resolve(token);
-  return Promise.reject(new TypeError('put a service token of that server into TOKEN'));
+  return Promise.reject(new TypeError('set TOKEN to a service token of that server'));
 }
 
 export function noCommands(): Promise<never> {
-  return Promise.reject(new TypeError('only a single server that is started here takes commands'));
+  return Promise.reject(new TypeError('commands require a single node that the benchmark started'));
 }
 
 /** `env` overrides settings. Passwords are hashed cheaply because the benchmark does not measure accounts. */
@@ -191,7 +191,7 @@ export async function readyUrl(
     });
     child.once('exit', (code) => {
       clearTimeout(timer);
-      fail(new TypeError(`the server ended with code ${code} before it was ready`));
+      fail(new TypeError(`the server exited with code ${code} before it was ready`));
     });
   });
 }

@@ -54,8 +54,7 @@ export async function spread(server: ServerUnderLoad, options: BenchOptions): Pr
  * once the active server's flushes reach a steady state.
  */
 async function inTurn(server: ServerUnderLoad, options: BenchOptions): Promise<Report> {
-  if (options.url !== undefined)
-    throw new TypeError('--beside starts both servers: leave --url out');
+  if (options.url !== undefined) throw new TypeError('--beside starts both servers: omit --url');
   if (options.turns === 0) throw new TypeError('--turns must be at least 1');
   const second = await startServer();
   try {

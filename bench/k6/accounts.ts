@@ -26,7 +26,7 @@ export function makeUsers(count: number): Account[] {
     for (const response of http.batch(requests)) {
       const { tokens } = response.json() as { tokens?: Account };
       if (tokens === undefined)
-        throw new TypeError(`sign-up refused: ${response.status} ${response.status_text}`);
+        throw new TypeError(`sign-up failed: ${response.status} ${response.status_text}`);
       made.push({ userId: tokens.userId, accessToken: tokens.accessToken });
     }
   }
@@ -59,6 +59,6 @@ export function makeGroup(members: readonly Account[]): string {
   const headers = { ...JSON_HEADERS, authorization: `Bearer ${owner?.accessToken ?? ''}` };
   const answer = http.post(`${URL_BASE}/v1/conversations`, JSON.stringify(body), { headers });
   if (answer.status !== 201)
-    throw new TypeError(`group refused: ${answer.status} ${answer.status_text}`);
+    throw new TypeError(`cannot create a group: ${answer.status} ${answer.status_text}`);
   return (answer.json() as { conversationId: string }).conversationId;
 }

@@ -17,7 +17,7 @@ const refusals = new Counter('parley_refusals');
  */
 export function refused(reason: string): void {
   refusals.add(1, { reason });
-  exec.test.abort(`a send was refused: ${reason}`);
+  exec.test.abort(`a send was rejected: ${reason}`);
 }
 
 export const TREND_STATS: string[] = ['p(50)', 'p(99)', 'p(99.9)'];

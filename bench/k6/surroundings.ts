@@ -16,7 +16,8 @@ export function setting(name: string, fallback: string): string {
 
 export function count(name: string, fallback: number): number {
   const value = Number(setting(name, String(fallback)));
-  if (!Number.isInteger(value) || value < 1) throw new TypeError(`${name} is a number from 1 on`);
+  if (!Number.isInteger(value) || value < 1)
+    throw new TypeError(`${name} must be a number of at least 1`);
   return value;
 }
 

@@ -28,7 +28,7 @@ func main() {
 		signed := metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+tokens.AccessToken)
 		body := &content.Content{Message: &content.TextMessage{Text: &content.Text{Body: os.Args[5]}}}
 		send := &client.SendRequest{To: os.Args[4], Body: body}
-		fmt.Println("sent as number", must(client.NewMessagesServiceClient(channel).Send(signed, send)).Sequence)
+		fmt.Println("sent with sequence", must(client.NewMessagesServiceClient(channel).Send(signed, send)).Sequence)
 	}
 	syncToken, read := "", map[string]*client.ConversationCursor{}
 	for { // Each turn is one connection. It goes on where the last one ended.

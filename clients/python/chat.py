@@ -16,7 +16,7 @@ if message:
     send = SendRequest(to=message[0], body={"message": {"text": {"body": message[1]}}})
     signed = [("authorization", "Bearer " + tokens.access_token)]
     sent = messages_pb2_grpc.MessagesServiceStub(channel).Send(send, metadata=signed)
-    print("sent as number", sent.sequence, flush=True)
+    print("sent with sequence", sent.sequence, flush=True)
 sync_token, read = "", {}
 while True:  # Each turn is one connection. It goes on where the last one ended.
     frames = queue.SimpleQueue()

@@ -19,7 +19,7 @@ print("signed in as", tokens["userId"]!)
 if arguments.count > 5 {
     let body = ["body": ["message": ["text": ["body": arguments[5]]]]]
     let sent = try await post("v1/conversations/\(arguments[4])/messages", body, token: tokens["accessToken"] as! String)
-    print("sent as number", sent["sequence"]!)
+    print("sent with sequence", sent["sequence"]!)
 }
 var (syncToken, read) = ("", [String: Json]())
 while true {  // Each turn is one connection. It goes on where the last one ended.

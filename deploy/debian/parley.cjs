@@ -32,7 +32,7 @@ function asService() {
     process.setgid(ACCOUNT);
     process.setuid(uid);
   } else if (process.getuid() !== uid)
-    refuse(`the server's data belong to the account ${ACCOUNT}: use sudo parley ${given[0]} …`, 1);
+    refuse(`the server's data is owned by the user ${ACCOUNT}: use sudo parley ${given[0]} …`, 1);
   return { PARLEY_DATA_DIR: `${HOME}/data`, ...settings(), ...process.env, HOME };
 }
 
@@ -42,7 +42,7 @@ function settings() {
   } catch (error) {
     if (error.code === 'ENOENT') return {};
     return refuse(
-      `${SETTINGS} cannot be read by the account ${ACCOUNT} (${error.code}): chown root:${ACCOUNT} and chmod 640 it`,
+      `${SETTINGS} cannot be read by the user ${ACCOUNT} (${error.code}): run chown root:${ACCOUNT} and chmod 640 on it`,
       EXIT_BAD_CONFIG,
     );
   }

@@ -30,7 +30,7 @@ socket.onopen = () => socket.send(JSON.stringify({ id: 1, hello: { token } }));
 socket.onclose = ({ reason }) => console.log('ended', reason);
 socket.onmessage = ({ data }) => {
   for (const frame of [JSON.parse(data)].flat()) {
-    if (frame.ready) console.log(me.username, 'is there');
+    if (frame.ready) console.log(me.username, 'is connected');
     if (frame.ping) socket.send('{"pong":{}}');
     for (const { conversationId, rows = [] } of frame.rows?.items ?? [])
       for (const row of rows) heard(conversationId, row).catch(console.error);

@@ -20,7 +20,7 @@ new AuthService(address, channel).SignUp(account, (error, signedUp) => {
     if (refusal) throw new Error(refusal.message);
     if (ready) console.log(`${username} is ${userId}`);
     if (ready && to) live.write({ id: 2, send: { to, body } });
-    if (commit) console.log(`sent as number ${commit.sequence}`);
+    if (commit) console.log(`sent with sequence ${commit.sequence}`);
     for (const item of rows?.items ?? [])
       for (const row of item.rows) if (row.body) console.log('new:', row.body.message.text.body);
     if (ping) live.write({ pong: {} });

@@ -19,7 +19,7 @@ const chat = bob.client.direct(ana.id).timeline();
 const newest = () => chat.get().rows.at(-1)?.content?.text.body;
 chat.subscribe(() => newest() && console.log('bob sees', newest()));
 const message = ana.client.direct(bob.id).send({ text: { body: 'Hello Bob' } });
-message.state.subscribe(() => console.log('ana’s tick', message.state.get().is));
+message.state.subscribe(() => console.log('ana’s message status', message.state.get().is));
 console.log('durable', await message.accepted);
 while (message.state.get().is !== 'DELIVERED') await new Promise((done) => setTimeout(done, 50));
 await Promise.all([ana.client.stop(), bob.client.stop()]);

@@ -19,4 +19,4 @@ const server = createServer(async (request, response) => {
   seen.add(eventId);
   response.writeHead(204).end(); // respond within 10 s, and do slow work afterwards
 });
-server.listen(Number(port), '127.0.0.1', () => console.log('waiting at', server.address().port));
+server.listen(Number(port), '127.0.0.1', () => console.log('listening at', server.address().port));

@@ -281,7 +281,7 @@ describe('the summary of an import', () => {
     const { reasons } = await run({
       'a.jsonl': lines(ana, { ...ana, name: 'Bob' }, GROUP, { ...GROUP, members: ['bob'] }),
     });
-    assert.match(reasons, /1 people with the id of a different person/);
+    assert.match(reasons, /1 users with the id of a different user/);
     assert.match(reasons, /1 conversations with the id of a different one/);
     const { report } = await run({ 'a.jsonl': lines(...MATTERMOST, userLine('', '', [])) });
     assert.equal(report.counts.people.skipped, 1);

@@ -31,7 +31,7 @@ describe('the audit log queue', () => {
   const names = (): string[] => written.map((each) => each.act);
 
   it('rejects an action that requires an entry while the database is unavailable, and does not write it later', async () => {
-    await assert.rejects(writer.record(act('early')), /nothing was done/);
+    await assert.rejects(writer.record(act('early')), /action was not performed/);
     writer.use(store);
     isAway = true;
     await assert.rejects(writer.record(act('late')), { reason: 'BACKEND_UNAVAILABLE' });

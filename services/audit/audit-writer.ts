@@ -60,7 +60,9 @@ export class AuditWriter implements AuditLog, Metered {
   note(act: Act): void {
     if (this.#waiting.length >= WAITING_MAX) {
       if (this.#lost++ === 0)
-        this.#parts.log.error('entries of the audit log are lost: its database is away for long');
+        this.#parts.log.error(
+          'dropping audit log entries: the database has been unavailable for too long',
+        );
       this.#lostInAll++;
       return;
     }
@@ -94,7 +96,7 @@ export class AuditWriter implements AuditLog, Metered {
     this.#store = undefined;
     this.#again?.cancel();
     const waiting = this.#waiting.length;
-    if (waiting > 0) this.#parts.log.error('entries of the audit log are not written', { waiting });
+    if (waiting > 0) this.#parts.log.error('some audit log entries were not written', { waiting });
   }
 
   async #rest(): Promise<void> {
@@ -130,7 +132,7 @@ export class AuditWriter implements AuditLog, Metered {
         const cause = toParleyError(thrown);
         for (const { settle } of taken) settle?.fail(unwritten(cause));
         this.#waiting.unshift(...taken.filter(({ settle }) => settle === undefined));
-        this.#parts.log.warn('the audit log cannot be written: tried again', {
+        this.#parts.log.warn('cannot write the audit log; retrying', {
           reason: cause.reason,
           waiting: this.#waiting.length,
         });
@@ -148,7 +150,7 @@ function lostEntries(entries: number): Act {
 function unwritten(cause?: ParleyError): ParleyError {
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    'nothing was done: the audit log cannot be written, because the accounts’ database is away',
+    'the action was not performed: cannot write the audit log because the accounts database is unavailable',
     {},
     { retryAfterMs: 1_000, ...(cause === undefined ? {} : { cause }) },
   );

@@ -146,11 +146,11 @@ export class PgAuditStore implements AuditStore {
     if (first === undefined) return proof;
     const head = { begins: bytesIn(first, 'begins'), ends: bytesIn(first, 'ends') };
     if (!isSame(this.#hashOfHead(head), bytesIn(first, 'head_hash')))
-      return { ...proof, fault: 'the note of where the log begins and ends was changed' };
+      return { ...proof, fault: 'the record of the log’s first and last entries was changed' };
     const rows = first['entry_id'] === null ? [] : found;
     const known = after !== '' && rows[0]?.['entry_id'] === after ? 1 : 0;
     if (after !== '' && known === 0)
-      return { ...proof, fault: `entry ${after} is gone since it was looked at` };
+      return { ...proof, fault: `entry ${after} was removed during verification` };
     const hasMore = rows.length > STRETCH_ENTRIES;
     const looked = rows.slice(known);
     let before = known === 1 ? bytesIn(rows[0] ?? {}, 'hash') : head.begins;

@@ -56,7 +56,7 @@ export class BackupKey {
     } catch (cause) {
       throw new ParleyError(
         'CORRUPT_ENTRY',
-        'a part of the accounts was not sealed by this key file',
+        'the account data in the backup was not encrypted with this key file',
         {},
         { cause },
       );

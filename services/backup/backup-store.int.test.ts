@@ -75,7 +75,7 @@ describe('a backup store', () => {
     const [part = ''] = list;
     const path = join(directory, 'parts', part.slice(0, 1), part);
     writeFileSync(path, 'other');
-    await assert.rejects(store.read(part, 'x'), /parts\/.*, a part of x, is not what was stored/);
+    await assert.rejects(store.read(part, 'x'), /parts\/.*, a part of x, is corrupt/);
     rmSync(path);
     await assert.rejects(store.read(part, 'x'), /is missing/);
     const [name = ''] = readdirSync(join(directory, 'backups'));
@@ -108,7 +108,7 @@ describe('a backup store', () => {
     await assert.rejects(opened().belongTo('two'), /holds the backups of another server/);
     await opened().belongTo('one', true);
     rmSync(join(directory, 'backups.json'));
-    await assert.rejects(opened().belongTo('one', true), /see that the right disk is mounted/);
+    await assert.rejects(opened().belongTo('one', true), /check that the right disk is mounted/);
     assert.deepEqual(readdirSync(directory), []);
   });
 });
@@ -142,7 +142,7 @@ describe('line-based parts', () => {
     const sealed = KEY.seal(Buffer.from('text'));
     assert.ok(!Buffer.from(sealed).includes('text'));
     const other = new BackupKey(new Uint8Array(32).fill(8), 'eight');
-    assert.throws(() => other.open(sealed), /was not sealed by this key file/);
+    assert.throws(() => other.open(sealed), /was not encrypted with this key file/);
   });
 });
 
@@ -184,10 +184,10 @@ describe('a backup location', () => {
     assert.equal(given, 'http://a:a%2Fb%2Bc@127.0.0.1:9/bucket/a?region=eu-west-1&session=t%3D%2F');
     assert.equal((await placeOf(given, {})).label, 's3://127.0.0.1:9/bucket/a');
     assert.equal(withKey('/srv/x', env), '/srv/x');
-    await assert.rejects(placeOf('s3://bucket', {}), /the key is missing/);
-    await assert.rejects(label('https://K:S@host'), /names no bucket/);
-    await assert.rejects(label('ftp://host/x'), /nothing is stored by ftp/);
-    await assert.rejects(label('https://K:a/b@host/x'), /cannot be read|key is missing/);
+    await assert.rejects(placeOf('s3://bucket', {}), /credentials are missing/);
+    await assert.rejects(label('https://K:S@host'), /has no bucket/);
+    await assert.rejects(label('ftp://host/x'), /scheme ftp is not supported/);
+    await assert.rejects(label('https://K:a/b@host/x'), /is malformed|credentials are missing/);
     await assert.rejects(label('backups'), /neither an absolute path nor a URL/);
   });
 });

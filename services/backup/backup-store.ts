@@ -49,7 +49,7 @@ export class BackupStore {
     if (found === undefined && isKnown)
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `${this.label} had backups and is empty: see that the right disk is mounted there; "parley backup to" begins anew`,
+        `${this.label} held backups but is now empty: check that the right disk is mounted, or run "parley backup to" to start over`,
       );
     if (found === undefined) {
       await this.#place.write(OWNER, Buffer.from(`${JSON.stringify({ format: 1, owner })}\n`));
@@ -60,7 +60,7 @@ export class BackupStore {
       return;
     throw new ParleyError(
       'BAD_FIELD',
-      `${this.label} holds the backups of another server: name a folder of its own`,
+      `${this.label} holds the backups of another server: use a separate folder`,
     );
   }
 
@@ -142,7 +142,7 @@ export class BackupStore {
     this.#damaged.add(part);
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `${this.label}/${pathOf(part)}, a part of ${of}, ${bytes === undefined ? 'is missing' : 'is not what was stored'}: restore another backup (parley backup list)`,
+      `${this.label}/${pathOf(part)}, a part of ${of}, ${bytes === undefined ? 'is missing' : 'is corrupt'}: restore another backup (parley backup list)`,
     );
   }
 
@@ -209,7 +209,7 @@ export class BackupStore {
   async #namedBy(backups: readonly Backup[]): Promise<ReadonlySet<string>> {
     const lists = new Set(backups.flatMap(({ list }) => list));
     const named = new Set([...lists, ...backups.flatMap(({ accounts }) => accounts)]);
-    for await (const { parts } of this.#filesIn([...lists], 'a list of files'))
+    for await (const { parts } of this.#filesIn([...lists], 'a file list'))
       for (const part of parts) named.add(part);
     return named;
   }

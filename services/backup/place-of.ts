@@ -36,20 +36,21 @@ export async function placeOf(
 
 function bucketIn(given: string, environment: Environment): Bucket {
   const scheme = URL_LIKE.exec(given)?.[1]?.toLowerCase() ?? '';
-  if (!['s3', 'http', 'https'].includes(scheme)) throw unusable(`nothing is stored by ${scheme}`);
+  if (!['s3', 'http', 'https'].includes(scheme))
+    throw unusable(`the scheme ${scheme} is not supported`);
   let url: URL;
   try {
     // The host can be parsed only with these schemes.
     url = new URL(given.replace(URL_LIKE, scheme === 'http' ? 'http://' : 'https://'));
   } catch {
-    throw unusable('the URL cannot be read: are `/` and `@` in the secret written as %2F and %40?');
+    throw unusable('the URL is malformed: encode `/` and `@` in the secret as %2F and %40');
   }
   const path = decodeURIComponent(url.pathname).split('/').filter(Boolean);
   const region = url.searchParams.get('region') ?? environment['AWS_REGION'] ?? 'us-east-1';
   if (url.username === '') return ofEnvironment({ url, scheme, path, region, environment });
   const [bucket, ...folder] = path;
   if (bucket === undefined)
-    throw unusable('the URL names no bucket: https://KEY:SECRET@host/bucket');
+    throw unusable('the URL has no bucket: use https://KEY:SECRET@host/bucket');
   return {
     endpoint: url.origin,
     region,
@@ -90,7 +91,7 @@ function ofEnvironment({ url, scheme, path, region, environment }: Named): Bucke
   const secretAccessKey = environment['AWS_SECRET_ACCESS_KEY'] ?? '';
   if (scheme !== 's3' || accessKeyId === '' || secretAccessKey === '')
     throw unusable(
-      'the key is missing: https://KEY:SECRET@host/bucket, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY beside s3://bucket',
+      'credentials are missing: use https://KEY:SECRET@host/bucket, or s3://bucket with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     );
   const endpoint =
     environment['AWS_ENDPOINT_URL_S3'] ??
@@ -102,5 +103,5 @@ function ofEnvironment({ url, scheme, path, region, environment }: Named): Bucke
 }
 
 function unusable(why: string): ParleyError {
-  return new ParleyError('BAD_FIELD', `that place for backups is of no use: ${why}`);
+  return new ParleyError('BAD_FIELD', `invalid backup destination: ${why}`);
 }

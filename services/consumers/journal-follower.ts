@@ -24,7 +24,7 @@ import {
 } from './contract.ts';
 
 interface FollowerParts {
-  /** The name used in logs, such as "filling tables". */
+  /** The name used in logs, such as "sending push notifications". */
   readonly name: string;
   readonly journal: Journal;
   readonly positions: Positions;
@@ -144,7 +144,7 @@ export class JournalFollower {
         const [away] = this.#away.values();
         if (away !== undefined) this.#failed(away);
         else if (this.#trouble !== '') {
-          log.info(`${name} goes on`);
+          log.info(`${name} resumed`);
           this.#trouble = '';
         }
       } catch (thrown) {
@@ -162,7 +162,9 @@ export class JournalFollower {
   #failed(trouble: string): void {
     if (trouble === this.#trouble) return;
     this.#trouble = trouble;
-    this.#parts.log.warn(`${this.#parts.name} waits; chats go on`, { cause: trouble });
+    this.#parts.log.warn(`${this.#parts.name} is delayed; messaging is not affected`, {
+      cause: trouble,
+    });
   }
 
   #pause(ms: number): Promise<void> {

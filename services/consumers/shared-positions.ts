@@ -126,7 +126,7 @@ export class SharedPositions implements Positions {
       isHeld = saved.length === rows.length;
       if (!isHeld) throw new NotHeld();
     }).catch((thrown: unknown) => {
-      throw isHeld ? toParleyError(thrown) : new NotHeld('another worker has the shard');
+      throw isHeld ? toParleyError(thrown) : new NotHeld('another worker holds the shard lease');
     });
   }
 

@@ -8,7 +8,7 @@ import type { LogFields, Logger } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 
 interface TurnsParts {
-  /** The name used in logs, such as "the index of messages". */
+  /** The name used in logs, such as "erasing accounts". */
   readonly name: string;
   /** Added to every log line. */
   readonly fields?: LogFields;
@@ -58,12 +58,12 @@ export class Turns {
       let waitMs = AGAIN_MS;
       try {
         waitMs = await turn();
-        if (trouble !== '') log.info(`${name} goes on`, fields);
+        if (trouble !== '') log.info(`${name} resumed`, fields);
         trouble = '';
       } catch (thrown) {
         const { message: cause } = toParleyError(thrown);
         if (cause !== trouble && !this.#isStopped)
-          log.warn(`${name} waits; chats go on`, { ...fields, cause });
+          log.warn(`${name} is delayed; messaging is not affected`, { ...fields, cause });
         trouble = cause;
       }
       if (waitMs > 0 && !this.#isStopped) await this.#pause(waitMs);

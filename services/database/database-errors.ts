@@ -57,7 +57,7 @@ export function toDatabaseError(cause: unknown): ParleyError {
   if (known === undefined && !isTransient)
     return new ParleyError(
       'INVARIANT',
-      `the accounts' database refused a statement (${code})`,
+      `the accounts database rejected a statement (${code})`,
       {},
       { cause },
     );
@@ -65,7 +65,7 @@ export function toDatabaseError(cause: unknown): ParleyError {
     known === undefined ? diagnoseDatabaseError(cause).cause : `${known.cause}; ${known.fix}`;
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `the accounts' database cannot be used: ${reason}`,
+    `the accounts database cannot be used: ${reason}`,
     {},
     { cause, ...(isTransient ? { retryAfterMs: 1_000 } : {}) },
   );
@@ -75,7 +75,10 @@ export function toDatabaseError(cause: unknown): ParleyError {
 export function diagnoseDatabaseError(error: unknown): Diagnosis {
   if (error instanceof Error && TIMED_OUT.test(error.message)) return diagnoseTimeout();
   if (error instanceof Error && /does not support SSL/.test(error.message))
-    return { cause: 'it offers no TLS', fix: 'enable TLS on the server, or use sslmode=disable' };
+    return {
+      cause: 'it does not support TLS',
+      fix: 'enable TLS on the server, or use sslmode=disable',
+    };
   return (
     diagnoseServerError(error) ??
     diagnoseNetworkError(error, `add sslrootcert=<CA file> to ${URL_SETTING}`) ?? {
@@ -108,11 +111,11 @@ export function diagnoseSqlState(code: string): Diagnosis | undefined {
 /** Matches OpenSSL verification codes and Node's own codes. pg does not have an error code for a server without TLS. */
 function tlsRefusal(cause: unknown, code: string): string | undefined {
   if (/CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_MISMATCH$/.test(code))
-    return `the certificate of the accounts' database is not accepted (${code}): name the authority that signed it by sslrootcert=<file> in PARLEY_POSTGRES_URL, and the host as the certificate does`;
+    return `the certificate of the accounts database was rejected (${code}): add sslrootcert=<CA file> to PARLEY_POSTGRES_URL, and use the host name in the certificate`;
   if (/^ERR_SSL_|^EPROTO$/.test(code))
-    return `no TLS connection to the accounts' database comes about (${code})`;
+    return `cannot establish a TLS connection to the accounts database (${code})`;
   return cause instanceof Error && /does not support SSL/.test(cause.message)
-    ? "the accounts' database offers no TLS, which PARLEY_POSTGRES_URL or PGSSLMODE asks for: sslmode=disable does without"
+    ? 'the accounts database does not support TLS, which PARLEY_POSTGRES_URL or PGSSLMODE requires: enable TLS, or use sslmode=disable'
     : undefined;
 }
 

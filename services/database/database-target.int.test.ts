@@ -103,7 +103,7 @@ describe('the connection to the accounts database', () => {
   }
 
   it('interprets sslmode as psql does, and reports a rejected certificate as such', async () => {
-    const refused = /the certificate of the accounts' database is not accepted .*sslrootcert/;
+    const refused = /the certificate of the accounts database was rejected .*sslrootcert/;
     const cases: readonly (readonly [string, string, RegExp])[] = [
       ['localhost', '', /^cleartext$/],
       ['localhost', '?sslmode=disable', /^cleartext$/],
@@ -122,12 +122,12 @@ describe('the connection to the accounts database', () => {
       [
         'localhost',
         `?sslmode=verify-full&sslrootcert=${ca}x`,
-        /ca\.pemx, .*cannot be read \(ENOENT/,
+        /cannot read .*ca\.pemx, .*\(ENOENT/,
       ],
     ];
     for (const [host, query, outcome] of cases)
       assert.match(await reach(standIn, host, query), outcome, `${host}${query}`);
-    assert.match(await reach(without, 'localhost', '?sslmode=require'), /offers no TLS/);
+    assert.match(await reach(without, 'localhost', '?sslmode=require'), /does not support TLS/);
     assert.equal(await reach(without, 'localhost', ''), 'cleartext');
   });
 
@@ -137,10 +137,7 @@ describe('the connection to the accounts database', () => {
       risk('db:5432/parley'),
       /in cleartext to the database at db: .*sslmode=verify-full/,
     );
-    assert.match(
-      risk('db.example/parley?sslmode=require'),
-      /whoever answers there is taken for it/,
-    );
+    assert.match(risk('db.example/parley?sslmode=require'), /certificate is not verified/);
     for (const rest of [
       ...['db/p?sslmode=verify-full', 'db/p?sslmode=disable', 'db/p?sslmode=no-verify'],
       ...['localhost/p', '127.0.0.1:5432/p', '[::1]/p', 'x/p?host=/var/run/postgresql'],

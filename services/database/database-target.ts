@@ -64,11 +64,11 @@ export function riskOf(
   const { host, ssl } = new pg.Client(config);
   const mode = partsOf(target.url).parameters.get('sslmode');
   if (HERE.test(host) || mode === 'disable' || mode === 'no-verify') return undefined;
-  const advice = `add ?sslmode=verify-full to ${setting}, and &sslrootcert=<file> where an authority of your own signed its certificate`;
+  const advice = `add ?sslmode=verify-full to ${setting}, and &sslrootcert=<file> if a private CA signed the certificate`;
   if (!ssl)
-    return `${traffic} travel in cleartext to the database at ${host}: ${advice}; ?sslmode=disable says that nobody is in between`;
+    return `${traffic} are sent in cleartext to the database at ${host}: ${advice}; on a trusted network, set ?sslmode=disable`;
   return typeof config.ssl === 'object' && config.ssl.rejectUnauthorized === false
-    ? `the way to the database at ${host} is encrypted, but whoever answers there is taken for it: ${advice}`
+    ? `the connection to the database at ${host} is encrypted, but its certificate is not verified: ${advice}`
     : undefined;
 }
 
@@ -121,7 +121,7 @@ function filesOf(parameters: URLSearchParams, setting: string): ConnectionOption
       const code = codeOf(cause) ?? 'error';
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `${path}, which ${name} in ${setting} names, cannot be read (${code})`,
+        `cannot read ${path}, set by ${name} in ${setting} (${code})`,
         {},
         { cause },
       );

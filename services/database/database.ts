@@ -73,7 +73,7 @@ export class Database {
     if (this.#pool.waitingCount >= WAITING_MAX)
       throw new ParleyError(
         'OVERLOADED',
-        'the database has too many requests waiting',
+        'too many pending database requests',
         {},
         {
           retryAfterMs: 1_000,
@@ -152,7 +152,7 @@ export class Database {
 /** A duplicate key error. The calling store converts it to its own result. */
 export class UniqueViolation extends Error {
   constructor(cause: unknown) {
-    super('a unique key was taken', { cause });
+    super('unique constraint violation', { cause });
     this.name = 'UniqueViolation';
   }
 }

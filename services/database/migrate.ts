@@ -92,7 +92,7 @@ async function lock(session: DatabaseSession, deadlineMs: number): Promise<void>
     if (codeOf(cause) !== '55P03') throw cause;
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `for ${deadlineMs / 1000} s somebody else has been changing the schema of the accounts' database: if another server is starting, wait for it and start again; if none is, end the connection that holds the lock (select pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and granted)`,
+      `timed out after ${deadlineMs / 1000} s waiting for the migration lock of the accounts database: if another server is starting, wait for it and start again; otherwise, terminate the connection that holds the lock (select pg_terminate_backend(pid) from pg_locks where locktype = 'advisory' and granted)`,
       {},
       { cause },
     );
@@ -137,6 +137,6 @@ function checksumOf(migration: Migration): string {
 function changed(migration: Migration): ParleyError {
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `the database was migrated by another version of migration ${migration.number} (${migration.name}): use the version of Parley that made it, or another database`,
+    `the database was migrated with a different version of migration ${migration.number} (${migration.name}): use the version of Parley that migrated it, or another database`,
   );
 }

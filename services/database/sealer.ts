@@ -45,7 +45,7 @@ export class Sealer {
   open(place: string, bytes: Uint8Array): unknown {
     const end = bytes.length - TAG_BYTES;
     try {
-      if (bytes[0] !== VERSION || end < HEAD_BYTES) throw new Error('not sealed by us');
+      if (bytes[0] !== VERSION || end < HEAD_BYTES) throw new Error('unknown ciphertext format');
       const nonce = bytes.subarray(1, HEAD_BYTES);
       const decipher = createDecipheriv('aes-256-gcm', this.#own.sealing, nonce);
       decipher.setAAD(Buffer.from(place));
@@ -55,7 +55,7 @@ export class Sealer {
     } catch (cause) {
       throw new ParleyError(
         'CORRUPT_ENTRY',
-        "a sealed value in the accounts' database is damaged or of another key file",
+        'an encrypted value in the accounts database is corrupt or was encrypted with a different key file',
         {},
         { cause },
       );

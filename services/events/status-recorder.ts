@@ -57,7 +57,7 @@ export class StatusRecorder {
   constructor(parts: StatusRecorderParts) {
     const { timers, log } = parts;
     this.#parts = parts;
-    this.#turns = new Turns({ name: 'telling of statuses', max: 1, timers, log });
+    this.#turns = new Turns({ name: 'publishing status events', max: 1, timers, log });
   }
 
   start(): void {

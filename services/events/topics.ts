@@ -107,7 +107,7 @@ export class Topics {
   #sourceOf(topic: string): EventSource {
     const source = this.#parts.sources.find(({ topics }) => topics.includes(topic));
     if (source !== undefined) return source;
-    throw new ParleyError('TOPIC_UNKNOWN', `topics are ${this.list().join(', ')}`, { topic });
+    throw new ParleyError('TOPIC_UNKNOWN', `valid topics are ${this.list().join(', ')}`, { topic });
   }
 
   /** Returns the group's positions, creating them for a new group. */
@@ -117,7 +117,7 @@ export class Topics {
     { after = '', from = '', member = '' }: ReadOptions,
   ): Promise<ReadonlyMap<number, GroupPosition>> {
     if (from !== '' && from !== 'earliest')
-      throw new ParleyError('BAD_FIELD', 'from is earliest, or not given', { field: 'from' });
+      throw new ParleyError('BAD_FIELD', 'from must be earliest or omitted', { field: 'from' });
     const { tables, members } = this.#parts;
     const given = after === '' ? [] : positionsIn(after);
     const all = Array.from({ length: source.shards }, (_, shard) => shard);
@@ -191,7 +191,7 @@ function nameOf(topic: string, group: string): string {
 
 function mustBeName(given: string, field: string): void {
   if (!NAME.test(given))
-    throw new ParleyError('BAD_FIELD', `${field} has 1 to 50 characters of a-z 0-9 . _ -`, {
+    throw new ParleyError('BAD_FIELD', `${field} must have 1 to 50 characters from a-z 0-9 . _ -`, {
       field,
     });
 }
@@ -209,7 +209,9 @@ function positionsIn(text: string): readonly GroupPosition[] {
   } catch {
     // Treated like any other invalid position.
   }
-  throw new ParleyError('BAD_FIELD', 'position is none that an answer had', { field: 'position' });
+  throw new ParleyError('BAD_FIELD', 'position must come from an earlier response', {
+    field: 'position',
+  });
 }
 
 function isPosition(given: unknown): given is readonly [number, number, number] {

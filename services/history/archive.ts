@@ -133,14 +133,14 @@ async function openZip(
       const name = getFileNameLowLevel(flags, fileNameRaw, extraFields, false);
       if (name.endsWith('/') || JUNK.test(name)) continue;
       if (validateFileName(name) !== null) {
-        leftOut('files whose names lead out of the archive', name);
+        leftOut('files with paths outside the archive', name);
         continue;
       }
       unpacked += uncompressedSize;
       if (unpacked > Math.max(UNPACKED_BYTES_MAX, zip.fileSize * UNPACKED_RATIO_MAX))
         throw new ParleyError(
           'PAYLOAD_TOO_LARGE',
-          `${path} would unpack to more than ${UNPACKED_RATIO_MAX} times its size: it is no export`,
+          `${path} would unpack to more than ${UNPACKED_RATIO_MAX} times its size, so it is not a valid export`,
         );
       entries.set(name, entry);
       files.set(name, uncompressedSize);

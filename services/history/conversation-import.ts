@@ -40,8 +40,8 @@ const CHARS_MAX = 1_000_000;
 /** LIMIT: with a full batch and three bytes per character, a request stays below the server's 16 MiB. */
 const MESSAGE_CHARS_MAX = 4_000_000;
 const QUOTAS: Readonly<Record<string, string>> = {
-  pins: 'beyond the 50 that a conversation can have',
-  reactions: 'beyond the 20 different ones that a message can have',
+  pins: 'over the limit of 50 per conversation',
+  reactions: 'over the limit of 20 different reactions per message',
 };
 
 export class ConversationImport {

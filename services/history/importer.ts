@@ -95,7 +95,7 @@ export class Importer {
     // A suffix added to a taken username is not reported, because the operator asked for it with `--existing new`.
     if (!isBot && !isGone && !user.username.startsWith(username.toLowerCase())) {
       const what =
-        'people who get a different username (usernames have only a-z, 0-9, ".", "_" and "-", and a limited length)';
+        'users who get a different username (usernames allow only a-z, 0-9, ".", "_" and "-", and have a length limit)';
       report.note(what, `${username} → ${user.username}`, WARNING);
     }
     if (isGuest === true && !isGone && enableGuests !== true) {

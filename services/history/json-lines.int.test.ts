@@ -141,8 +141,8 @@ describe('Parley’s own history format', () => {
     assert.deepEqual(kept.left, [
       'import.jsonl:4: messages with formatting outside their text (the text is imported)',
       'import.jsonl:5: messages whose time is not a valid time after 1970, such as 2020-01-31T09:00:00Z',
-      'import.jsonl:6: encrypted conversations, which only devices of their members can read',
-      'import.jsonl:7: lines that are no JSON object',
+      'import.jsonl:6: encrypted conversations, which only their members’ devices can read',
+      'import.jsonl:7: lines that are not JSON objects',
     ]);
   });
 

@@ -15,7 +15,7 @@ export async function eachObject(
     else if (text.trim() !== '') {
       const value = parsed(text);
       if (isObject(value)) take(value, where);
-      else sink.leftOut('lines that are no JSON object', where);
+      else sink.leftOut('lines that are not JSON objects', where);
     }
   }
 }

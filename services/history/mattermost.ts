@@ -65,8 +65,7 @@ class MattermostReader {
       this.#sink.leftOut('custom emoji (messages and reactions show their names)', where, {
         isExpected: true,
       });
-    else if (!CONFIGURATION.test(type))
-      this.#sink.leftOut('lines of a type that is not known', where);
+    else if (!CONFIGURATION.test(type)) this.#sink.leftOut('lines of an unknown type', where);
   }
 
   /** Memberships are listed on the user lines, which come after the channels. */
@@ -87,7 +86,7 @@ class MattermostReader {
   #addPerson(user: Json, isBot: boolean, where: string): void {
     const username = textIn(user, 'username').toLowerCase();
     if (username === '')
-      return this.#sink.leftOut('people without a username', where, { kind: 'people' });
+      return this.#sink.leftOut('users without a username', where, { kind: 'people' });
     if (this.#people.has(username)) return;
     const full = `${textIn(user, 'first_name')} ${textIn(user, 'last_name')}`.trim();
     const displayName =
@@ -113,7 +112,7 @@ class MattermostReader {
     if (!this.#channels.has(key)) {
       this.#channels.set(key, { name: textIn(post, 'channel') });
       this.#sink.leftOut(
-        'posts of a channel that is not described (they are brought over)',
+        'posts in a channel that the export does not describe (imported anyway)',
         where,
         { isExpected: true },
       );
@@ -174,7 +173,7 @@ class MattermostReader {
     );
     const text = joinLines([markdownText(textIn(post, 'message'), this.#names), ...cards]);
     const trouble = textIn(post, 'type').startsWith('system_')
-      ? 'notes of Mattermost itself, such as who joined'
+      ? 'Mattermost system messages, such as join notices'
       : sender === '' || timeMs <= 0
         ? 'posts without a sender or a time'
         : text.body.trim() === '' && files.length === 0

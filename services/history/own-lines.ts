@@ -57,11 +57,11 @@ function takeLine(line: Json, where: string, sink: PastSink & Found): void {
   const type = textIn(line, 'type').trim().toLowerCase();
   if (type === 'history') {
     if (numberIn(line, 'version') > OWN_VERSION)
-      sink.leftOut('what a newer version of Parley has added to its exports', where, WARNING);
+      sink.leftOut('data added by a newer version of Parley', where, WARNING);
     return sink.server(textIn(line, 'server'));
   }
   const reader = READERS.get(type);
-  if (reader === undefined) return sink.leftOut('lines of a type that is not known', where);
+  if (reader === undefined) return sink.leftOut('lines of an unknown type', where);
   const [kind, take] = reader;
   for (const field of unknownFields(type, line)) {
     const name = JSON.stringify(shortened(field, FIELD_NAME_MAX));
@@ -90,7 +90,7 @@ function takeConversation(line: Json, where: string, sink: PastSink): void {
   const key = requiredIn(line, 'id');
   if (booleanIn(line, 'encrypted'))
     return sink.leftOut(
-      'encrypted conversations, which only devices of their members can read',
+      'encrypted conversations, which only their members’ devices can read',
       where,
       { kind: 'conversations', isExpected: true },
     );

@@ -41,7 +41,7 @@ export class ReadHistory implements PastSink {
   person(person: PastPerson): void {
     const earlier = this.people.get(person.key);
     if (earlier !== undefined) {
-      const what = 'people with the id of a different person (the first description is used)';
+      const what = 'users with the id of a different user (the first description is used)';
       if (!isDeepStrictEqual(earlier, person)) this.leftOut(what, person.key, { isExpected: true });
       return;
     }
@@ -153,7 +153,7 @@ export async function readHistory(
     else if (lines.length === 0)
       throw new ParleyError(
         'BAD_FIELD',
-        `there is no .jsonl file in it, as an export of ${kind} has`,
+        `it contains no .jsonl file, which ${kind} exports require`,
       );
     for (const path of kind === 'slack' ? [] : lines) {
       const read = linesOf(await archive.open(path));

@@ -81,7 +81,7 @@ describe('a Slack export', () => {
     assert.deepEqual([yes?.replyTo, yes?.editTimeMs], [ts, 1_400_000_009_000]);
     assert.deepEqual(smile?.reactions, [{ emoji: '❤️', people: ['U1', 'U2'] }]);
     assert.deepEqual(left, [
-      'general/2014-05-13.json: message 4: notes of Slack itself, such as who joined',
+      'general/2014-05-13.json: message 4: Slack system messages, such as join notices',
     ]);
   });
 

@@ -119,7 +119,7 @@ class SlackReader {
       if (count > 0) this.#sink.leftOut('list entries that are not JSON objects', path, { count });
       return entries;
     }
-    if (value !== undefined) this.#sink.leftOut('files that are no list', path);
+    if (value !== undefined) this.#sink.leftOut('files that are not JSON arrays', path);
     return [];
   }
 
@@ -154,7 +154,7 @@ class SlackReader {
 
   #addUser(user: Json, where: string): void {
     const key = textIn(user, 'id');
-    if (key === '') return this.#sink.leftOut('people without an id', where, { kind: 'people' });
+    if (key === '') return this.#sink.leftOut('users without an id', where, { kind: 'people' });
     const profile = objectIn(user, 'profile');
     const username = textIn(user, 'name');
     const names = [
@@ -257,7 +257,7 @@ class SlackReader {
   #messageOf(entry: Json, where: string): PastMessage | undefined {
     const subtype = textIn(entry, 'subtype');
     if (SERVICE.test(subtype)) {
-      this.#sink.leftOut('notes of Slack itself, such as who joined', where, SKIPPED_MESSAGE);
+      this.#sink.leftOut('Slack system messages, such as join notices', where, SKIPPED_MESSAGE);
       return undefined;
     }
     if (subtype === 'message_changed' || subtype === 'message_deleted') {
@@ -325,7 +325,7 @@ class SlackReader {
         shared.push(...filesIn(card));
       } else if (textIn(card, 'from_url') === '' && textIn(card, 'original_url') === '')
         texts.push(attachmentText(card, this.#names, 'mrkdwn'));
-      else this.#sink.leftOut('link previews (their links stay)', where, WARNING);
+      else this.#sink.leftOut('link previews (the links are kept)', where, WARNING);
     }
     const files: PastFile[] = [];
     for (const file of new Map(shared.map((each) => [textIn(each, 'id') || each, each])).values()) {
@@ -335,7 +335,7 @@ class SlackReader {
       else {
         const what = /^(tombstone|hidden_by_limit)$/.test(textIn(file, 'mode'))
           ? 'files that were deleted in Slack or are hidden by its free plan'
-          : 'files that are not in the export (their links stay)';
+          : 'files that are not in the export (the links are kept)';
         this.#sink.leftOut(what, `${where}: ${name}`, { kind: 'files', isExpected: true });
         texts.push(linkTo('📎', name, textIn(file, 'permalink')));
       }

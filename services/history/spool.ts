@@ -140,7 +140,7 @@ export class Spool {
     const bytes = Buffer.allocUnsafe(length);
     for (let at = 0; at < length; ) {
       const read = readSync(this.#file, bytes, at, length - at, offset + at);
-      if (read === 0) throw new Error('the temporary file of the import was cut');
+      if (read === 0) throw new Error('the import’s temporary file was truncated');
       at += read;
     }
     // Written by `add`.

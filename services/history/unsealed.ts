@@ -13,7 +13,7 @@ export async function* unsealed(
   key: Uint8Array,
 ): AsyncGenerator<Uint8Array> {
   if (key[0] !== 1 || key[1] !== CHUNK_LOG2 || key.length !== HEAD_BYTES + KEY_BYTES)
-    throw new ParleyError('MEDIA_TYPE', 'a file was sealed in a way that is not known here');
+    throw new ParleyError('MEDIA_TYPE', 'a file uses an unsupported encryption format');
   let held = Buffer.alloc(0);
   let number = 0;
   for await (const bytes of sealed) {
@@ -41,6 +41,11 @@ function opened(
     cipher.setAuthTag(chunk.subarray(-TAG_BYTES));
     return Buffer.concat([cipher.update(chunk.subarray(0, -TAG_BYTES)), cipher.final()]);
   } catch (cause) {
-    throw new ParleyError('CORRUPT_ENTRY', 'a sealed file was changed', {}, { cause });
+    throw new ParleyError(
+      'CORRUPT_ENTRY',
+      'an encrypted file failed its integrity check',
+      {},
+      { cause },
+    );
   }
 }

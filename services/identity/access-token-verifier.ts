@@ -69,7 +69,7 @@ export class AccessTokenVerifier {
       throw new ParleyError('TOKEN_EXPIRED', 'the access token has expired: refresh it');
     }
     if (this.#revoked.has(claims.sessionId))
-      throw new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in anew');
+      throw new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in again');
     return claims;
   }
 
@@ -152,9 +152,9 @@ function importKeys(keys: VerificationKeys): ReadonlyMap<string, KeyObject> {
 /** Other kinds of tokens are easily mistaken for access tokens. */
 function invalid(token = ''): ParleyError {
   const why = token.startsWith('prt_')
-    ? 'this is a refresh token: ask for an access token with it'
+    ? 'this is a refresh token: exchange it for an access token'
     : token.startsWith('pst_')
-      ? 'this is the token of a service: what people do needs the access token of one'
-      : 'this is not an access token of this server';
+      ? 'this is a service token: this call requires a user’s access token'
+      : 'this access token is not valid for this server';
   return new ParleyError('TOKEN_INVALID', why);
 }

@@ -50,7 +50,7 @@ export class AccountOffice {
     const passwordHash = wanted.hasPassword ? await passwords.hash(password) : '';
     const row = newAccount({ username, displayName, passwordHash }, clock.nowMs());
     if ((await accounts.insertAccount(row, undefined)) !== 'made')
-      throw new ParleyError('USERNAME_TAKEN', 'this user name belongs to somebody else');
+      throw new ParleyError('USERNAME_TAKEN', 'this username is already taken');
     return { userId: row.userId, username, password };
   }
 
@@ -80,7 +80,7 @@ function bytesIn(size: string): number | undefined {
   if (bytes <= BYTES_MAX) return bytes;
   throw new ParleyError(
     'BAD_FIELD',
-    'a quota is a size with its unit, as in 500 MB or 1.5 GB, up to 1000 TB; or 0, or default',
+    'a quota must be a size with a unit, such as 500 MB or 1.5 GB (up to 1000 TB), 0, or default',
     { field: 'size' },
   );
 }

@@ -236,7 +236,10 @@ export class Accounts {
     const { userId, passwordHash: replaced } = link;
     refuseSuspended(await this.account(userId));
     if (!(await store.setPasswordHash(userId, { replaced, passwordHash })))
-      throw new ParleyError('STEP_EXPIRED', 'the password was changed since: ask for a new link');
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'the password has changed since this link was sent: request a new link',
+      );
     await sessions.revoke({ userId });
     await removeKeyHolders(this.#parts.keyStores, userId);
     throttle.forget(userId);
@@ -356,14 +359,14 @@ export class Accounts {
     if (this.#parts.passwordsAre === 'off')
       throw new ParleyError(
         'FEATURE_DISABLED',
-        'passwords are switched off here: sign in at the provider that `signIn` of /v1/meta names',
+        'password sign-in is disabled: use the identity provider listed in `signIn` of /v1/meta',
         { feature: 'passwords' },
       );
   }
 
   async #account(caller: Pick<Caller, 'userId'>): Promise<AccountRow> {
     const [row] = await this.#parts.store.findAccounts([caller.userId]);
-    if (row === undefined) throw new ParleyError('USER_UNKNOWN', 'this account is gone');
+    if (row === undefined) throw new ParleyError('USER_UNKNOWN', 'this account no longer exists');
     return row;
   }
 }
@@ -375,9 +378,13 @@ export async function newSignupCode(
   uses: number,
 ): Promise<string> {
   if (!Number.isInteger(uses) || uses < 1 || uses > SIGNUP_CODE_USES_MAX)
-    throw new ParleyError('BAD_FIELD', `uses is a whole number from 1 to ${SIGNUP_CODE_USES_MAX}`, {
-      field: 'uses',
-    });
+    throw new ParleyError(
+      'BAD_FIELD',
+      `uses must be an integer from 1 to ${SIGNUP_CODE_USES_MAX}`,
+      {
+        field: 'uses',
+      },
+    );
   // Avoid a leading dash, which an operator command would parse as an option.
   const code = randomBytes(12).toString('base64url').replace(/^-/, '_');
   await store.insertSignupCode(codeHash(code), uses, clock.nowMs());
@@ -396,7 +403,7 @@ export function inviteHash(code: string | undefined): Uint8Array {
 }
 
 function codeNeeded(): ParleyError {
-  return new ParleyError('SIGNUP_CLOSED', 'a new account needs an invite code that is still good', {
+  return new ParleyError('SIGNUP_CLOSED', 'sign-up requires a valid invite code', {
     field: 'inviteCode',
   });
 }
@@ -441,13 +448,13 @@ function refuseSuspended(row: AccountRow): void {
 }
 
 export function signupClosed(): ParleyError {
-  return new ParleyError('SIGNUP_CLOSED', 'new accounts are not accepted here');
+  return new ParleyError('SIGNUP_CLOSED', 'sign-up is closed on this server');
 }
 
 function taken(): ParleyError {
-  return new ParleyError('USERNAME_TAKEN', 'this user name belongs to somebody else');
+  return new ParleyError('USERNAME_TAKEN', 'this username is already taken');
 }
 
 function loginFailed(): ParleyError {
-  return new ParleyError('LOGIN_FAILED', 'user name or password is wrong');
+  return new ParleyError('LOGIN_FAILED', 'incorrect username or password');
 }

@@ -138,7 +138,7 @@ export class Administration {
     if (found !== undefined) return found;
     throw new ParleyError(
       'USER_UNKNOWN',
-      `there is no user with this ${isId ? 'id' : 'name'}; "user list" finds people by parts of their names`,
+      `there is no user with this ${isId ? 'id' : 'name'}; run "user list" to search by partial name`,
     );
   }
 
@@ -154,14 +154,18 @@ export class Administration {
     const passwordHash = await passwords.hash(password);
     const [account] = await stores.accounts.findAccounts([user.userId]);
     if (account?.kind === 'bot' || account?.kind === 'service')
-      throw new ParleyError('BAD_FIELD', 'a bot has no password; "bot token" makes it a token', {
-        field: 'user',
-      });
+      throw new ParleyError(
+        'BAD_FIELD',
+        'a bot has no password; run "bot token" to create a token',
+        {
+          field: 'user',
+        },
+      );
     const hashes = { replaced: account?.passwordHash ?? '', passwordHash };
     if (!(await stores.accounts.setPasswordHash(user.userId, hashes)))
       throw new ParleyError(
         'VERSION_CONFLICT',
-        'the password was changed by somebody else at the same moment; look whether that was meant, and do it again',
+        'the password was changed concurrently; check whether that was intended, then try again',
       );
     forgetFailures(user.userId);
     const ended = await this.#revoke({ userId: user.userId });
@@ -192,11 +196,11 @@ export class Administration {
     role: string,
   ): Promise<{ readonly user: UserRecord; readonly changed: boolean }> {
     if (role !== 'admin' && role !== 'none')
-      throw new ParleyError('BAD_FIELD', 'a role is admin or none', { field: 'role' });
+      throw new ParleyError('BAD_FIELD', 'role must be admin or none', { field: 'role' });
     const { userId } = await this.user(named);
     const [account] = await this.#parts.stores.accounts.findAccounts([userId]);
     if (role === 'admin' && account?.kind !== 'person')
-      throw new ParleyError('BAD_FIELD', 'only a person can be an admin; services have tokens', {
+      throw new ParleyError('BAD_FIELD', 'only a person can be an admin; services use tokens', {
         field: 'user',
       });
     const nowMs = this.#parts.clock.nowMs();
@@ -223,7 +227,7 @@ export class Administration {
     if (found === undefined)
       throw new ParleyError(
         'BAD_FIELD',
-        'there is no session with this id; "session list" shows those of a user',
+        'there is no session with this id; run "session list" to see a user’s sessions',
         { field: 'sessionId' },
       );
     const { userId } = found;
@@ -298,7 +302,7 @@ export class Administration {
   async listTokens(request: PageRequest): Promise<Listed<ServiceToken>> {
     const { after } = request;
     if (after !== '' && decodeUuid(after) === undefined)
-      throw new ParleyError('BAD_FIELD', 'after is not the id of a token', { field: 'after' });
+      throw new ParleyError('BAD_FIELD', 'after is not a token id', { field: 'after' });
     return paged(request, (limit) => this.#store.listServiceTokens({ after, limit }));
   }
 
@@ -349,7 +353,10 @@ export class Administration {
   ): Promise<{ readonly token: string; readonly sessionId: string }> {
     const { userId, isSuspended } = await this.#bot(named);
     if (isSuspended)
-      throw new ParleyError('ACCOUNT_SUSPENDED', 'this bot was removed; "bot add" brings it back');
+      throw new ParleyError(
+        'ACCOUNT_SUSPENDED',
+        'this bot was removed; run "bot add" to restore it',
+      );
     return this.#bots.createToken(userId, request);
   }
 
@@ -367,7 +374,9 @@ export class Administration {
     const { userId } = await this.user(named);
     const [account] = await this.#parts.stores.accounts.findAccounts([userId]);
     if (account?.kind === 'bot') return account;
-    throw new ParleyError('BAD_FIELD', 'this is no bot; "bot list" shows them', { field: 'bot' });
+    throw new ParleyError('BAD_FIELD', 'this account is not a bot; run "bot list" to see bots', {
+      field: 'bot',
+    });
   }
 
   async listReports(
@@ -412,9 +421,13 @@ export class Administration {
   async #report(reportId: string): Promise<ReportRecord> {
     const row = await this.#parts.stores.reports.findReport(reportId);
     if (row !== undefined) return this.#named(row);
-    throw new ParleyError('BAD_FIELD', 'there is no such report; "report list" shows them', {
-      field: 'reportId',
-    });
+    throw new ParleyError(
+      'BAD_FIELD',
+      'there is no such report; run "report list" to see reports',
+      {
+        field: 'reportId',
+      },
+    );
   }
 
   async #named(row: ReportRow): Promise<ReportRecord> {
@@ -431,9 +444,13 @@ export class Administration {
   async #invite(inviteId: string): Promise<InviteRecord> {
     const found = await this.#store.findInvite(inviteId);
     if (found !== undefined) return found;
-    throw new ParleyError('BAD_FIELD', 'there is no such invite; "invite list" shows them', {
-      field: 'invite',
-    });
+    throw new ParleyError(
+      'BAD_FIELD',
+      'there is no such invite; run "invite list" to see invites',
+      {
+        field: 'invite',
+      },
+    );
   }
 
   /** Returns the number of sessions ended. */

@@ -9,12 +9,12 @@ const NAME = /^[a-z0-9_-]{1,32}$/;
 /** Returns the commands in their stored form, or '' if there are none. */
 export function commandsText(commands: readonly BotCommand[]): string {
   if (commands.length > COMMANDS_MAX)
-    throw new ParleyError('BAD_FIELD', `a bot has at most ${COMMANDS_MAX} commands`, {
+    throw new ParleyError('BAD_FIELD', `a bot can have at most ${COMMANDS_MAX} commands`, {
       field: 'commands',
     });
   const kept = commands.map(checked);
   if (new Set(kept.map(({ name }) => name)).size < kept.length)
-    throw new ParleyError('BAD_FIELD', 'two commands have one name', { field: 'commands' });
+    throw new ParleyError('BAD_FIELD', 'command names must be unique', { field: 'commands' });
   return kept.length === 0 ? '' : JSON.stringify(kept);
 }
 
@@ -27,8 +27,12 @@ export function commandsIn(text: string): readonly BotCommand[] {
 function checked({ name, description, hidden }: BotCommand, i: number): BotCommand {
   const field = `commands[${i}]`;
   if (!NAME.test(name))
-    throw new ParleyError('BAD_FIELD', `${field}.name has 1 to 32 characters of a-z 0-9 _ -`, {
-      field: `${field}.name`,
-    });
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${field}.name must have 1 to 32 characters from a-z 0-9 _ -`,
+      {
+        field: `${field}.name`,
+      },
+    );
   return { name, description: checkName(description, `${field}.description`), hidden };
 }

@@ -53,7 +53,7 @@ export class Bots {
       return { account, isNew: true };
     const known = await accounts.findByUsername(username);
     if (known?.kind === 'bot') return { account: known, isNew: false };
-    throw new ParleyError('USERNAME_TAKEN', 'this user name belongs to somebody else');
+    throw new ParleyError('USERNAME_TAKEN', 'this username is already taken');
   }
 
   async createToken(
@@ -62,7 +62,7 @@ export class Bots {
   ): Promise<{ readonly token: string; readonly sessionId: SessionId }> {
     const { scope } = request;
     if (scope !== 'chat' && scope !== 'send')
-      throw new ParleyError('BAD_FIELD', 'the scope of a bot is chat or send', { field: 'scope' });
+      throw new ParleyError('BAD_FIELD', 'a bot’s scope must be chat or send', { field: 'scope' });
     const name = checkName(request.name, 'name');
     return this.#open(userId, name, { scope, conversationId: '', creatorId: undefined });
   }
@@ -72,9 +72,9 @@ export class Bots {
     const found = TEXT.test(token)
       ? await this.#parts.stores.bots.findBotToken(hashOf(token))
       : undefined;
-    if (found === undefined) throw new ParleyError('TOKEN_INVALID', 'this token is not known');
+    if (found === undefined) throw new ParleyError('TOKEN_INVALID', 'unknown token');
     if (found.isRevoked || found.isSuspended)
-      throw new ParleyError('SESSION_REVOKED', 'this token was ended: ask for another one');
+      throw new ParleyError('SESSION_REVOKED', 'this token was revoked: request a new one');
     const { userId, deviceId, sessionId, scope, conversationId, creatorId = '' } = found;
     return { userId, deviceId, sessionId, scope, conversationId, creatorId };
   }
@@ -82,7 +82,7 @@ export class Bots {
   /** An undefined URL stops notifications. Returns the secret, which is regenerated on every call. */
   async setUrl(userId: UserId, url: string | undefined): Promise<string> {
     if (url !== undefined && !/^https?:\/\/\S+$/.test(url))
-      throw new ParleyError('BAD_FIELD', 'this is no http or https URL', { field: 'url' });
+      throw new ParleyError('BAD_FIELD', 'the URL must use http or https', { field: 'url' });
     const secret = secretText(newSecret());
     await this.#parts.stores.bots.setBotUrl(
       userId,
@@ -102,7 +102,7 @@ export class Bots {
     await stores.bots.setCommands(caller.userId, text, clock.nowMs());
     const [account] = await stores.accounts.findAccounts([caller.userId]);
     if (account?.kind === 'bot') return userOf(account, caller.userId);
-    throw new ParleyError('SCOPE_REQUIRED', 'commands belong to bots');
+    throw new ParleyError('SCOPE_REQUIRED', 'only bots can have commands');
   }
 
   /** The caller's permission is determined by the conversation's log, not here. */
@@ -115,7 +115,10 @@ export class Bots {
     const name = checkName(request.name, 'name');
     if (name === '') throw new ParleyError('BAD_TEXT', 'name is empty', { field: 'name' });
     if ((await stores.bots.listHooks(conversationId, HOOKS_MAX)).length >= HOOKS_MAX)
-      throw new ParleyError('QUOTA_EXCEEDED', `a conversation has at most ${HOOKS_MAX} webhooks`);
+      throw new ParleyError(
+        'QUOTA_EXCEEDED',
+        `a conversation can have at most ${HOOKS_MAX} webhooks`,
+      );
     const id = newUserId(clock.nowMs()).slice('usr_'.length);
     const account = this.#account({ username: `hook.${id}`, displayName: name, kind: 'service' });
     await stores.accounts.insertAccount(account, undefined);

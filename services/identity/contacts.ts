@@ -58,17 +58,19 @@ export class Contacts {
     const userId = userIdOf(id, 'userId');
     const state = CONTACT_STATES.find((each) => each === (text === '' ? 'none' : text));
     if (state === undefined)
-      throw new ParleyError('UNKNOWN_FIELD', `state is none of ${CONTACT_STATES.join(', ')}`, {
+      throw new ParleyError('UNKNOWN_FIELD', `state must be one of ${CONTACT_STATES.join(', ')}`, {
         path: 'state',
       });
     if (userId === caller.userId)
-      throw new ParleyError('BAD_FIELD', 'nobody is a contact of his own', { field: 'userId' });
+      throw new ParleyError('BAD_FIELD', 'you cannot add yourself as a contact', {
+        field: 'userId',
+      });
     if ((await accounts.existing([userId])).length === 0)
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
     const wanted = { ownerId: caller.userId, userId, state, updateTimeMs: clock.nowMs() };
     const written = await store.setContact(wanted, CONTACTS_MAX);
     if (written === 'full')
-      throw new ParleyError('QUOTA_EXCEEDED', `at most ${CONTACTS_MAX} contacts`);
+      throw new ParleyError('QUOTA_EXCEEDED', `you can have at most ${CONTACTS_MAX} contacts`);
     await tellLog(written);
     await store.settled(written);
     return contactOf(written);
@@ -97,7 +99,9 @@ export class Contacts {
 
   async relations(viewer: UserId, userIds: readonly UserId[]): Promise<readonly Relation[]> {
     if (userIds.length > RELATIONS_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${RELATIONS_MAX} ids at once`, { field: 'ids' });
+      throw new ParleyError('BAD_FIELD', `at most ${RELATIONS_MAX} ids are allowed per request`, {
+        field: 'ids',
+      });
     const others = userIds.filter((userId) => userId !== viewer);
     if (others.length === 0) return [];
     const found = new Map<UserId, Relation>();
@@ -146,7 +150,7 @@ function tokenOf({ sinceMs, beganMs, after }: Place): string {
 function placeIn(token: string): Place {
   const parts = /^(\d{0,16})\.(\d{1,16})\.([0-9a-f]{32})$/.exec(token);
   if (parts === null)
-    throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not one of this list');
+    throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not valid for this list');
   const [, since = '', began = '', after = ''] = parts;
   return { sinceMs: since === '' ? undefined : Number(since), beganMs: Number(began), after };
 }

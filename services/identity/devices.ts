@@ -74,7 +74,10 @@ export class Devices {
   async #mustFit(userId: UserId): Promise<void> {
     const others = await this.#rowsOf(userId);
     if (others.filter(({ push }) => push !== undefined).length < PUSHED_MAX) return;
-    throw new ParleyError('QUOTA_EXCEEDED', `at most ${PUSHED_MAX} devices get notifications`);
+    throw new ParleyError(
+      'QUOTA_EXCEEDED',
+      `at most ${PUSHED_MAX} devices can receive push notifications`,
+    );
   }
 
   /** Revokes the sessions first, so that a removed device never has a valid session. */
@@ -126,7 +129,7 @@ function etagOf(version: number): string {
 }
 
 function conflict(): ParleyError {
-  return new ParleyError('VERSION_CONFLICT', 'the device was changed meanwhile: read it again');
+  return new ParleyError('VERSION_CONFLICT', 'the device was changed concurrently: read it again');
 }
 
 /** Any of the account's devices can turn notifications off, but only the device itself can set their destination. */

@@ -60,5 +60,5 @@ export class Erasing {
 export function deletesMessages(messages: string): boolean {
   if (messages === '' || messages === 'keep') return false;
   if (messages === 'delete') return true;
-  throw new ParleyError('BAD_FIELD', 'messages is none of keep, delete', { field: 'messages' });
+  throw new ParleyError('BAD_FIELD', 'messages must be keep or delete', { field: 'messages' });
 }

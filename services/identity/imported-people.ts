@@ -64,9 +64,11 @@ export async function importPeople(
   { source, people, existing }: ImportRequest,
 ): Promise<ImportedPeople> {
   if (people.length > PEOPLE_MAX)
-    throw new ParleyError('BAD_FIELD', `people has more than ${PEOPLE_MAX}`, { field: 'people' });
+    throw new ParleyError('BAD_FIELD', `people has more than ${PEOPLE_MAX} entries`, {
+      field: 'people',
+    });
   if (!EXISTING.includes(existing))
-    throw new ParleyError('BAD_FIELD', 'existing is same or new', { field: 'existing' });
+    throw new ParleyError('BAD_FIELD', 'existing must be same or new', { field: 'existing' });
   const ids = people.map(({ key }) => importedUserId(source, key));
   const known = new Map((await parts.accounts.findAccounts(ids)).map((row) => [row.userId, row]));
   const accounts: ImportedAccount[] = [];
@@ -126,7 +128,7 @@ async function make(
     const [raced] = await accounts.findAccounts([userId]);
     if (raced !== undefined) return { userId, username: raced.username, made: false };
   }
-  throw new ParleyError('USERNAME_TAKEN', `too many people are called ${name}`);
+  throw new ParleyError('USERNAME_TAKEN', `cannot find an available username for ${name}`);
 }
 
 /** Returns the closest username that the rules allow. */

@@ -90,7 +90,7 @@ export class LoginThrottle {
     if (found === undefined || found.count < failuresMax) return;
     throw new ParleyError(
       'RATE_LIMITED',
-      'too many failed attempts to sign in',
+      'too many failed sign-in attempts',
       {},
       { retryAfterMs: Math.ceil(found.windowEndMs - this.#clock.monotonicMs()) },
     );

@@ -48,7 +48,9 @@ export class PrivacyActs {
     const by = checkName(operator, 'operator') || 'operator';
     const { erasure, changed } = await erasing.begin(userId, { by, messages });
     if (erasure !== undefined) return { erasure, changed, ended };
-    throw new ParleyError('BAD_FIELD', 'this is a bot; "bot remove" ends it', { field: 'user' });
+    throw new ParleyError('BAD_FIELD', 'this account is a bot; run "bot remove" instead', {
+      field: 'user',
+    });
   }
 
   async erasure(userId: string): Promise<ErasureRow> {
@@ -91,7 +93,7 @@ export class PrivacyActs {
   async removeHold(of: string): Promise<HoldRow> {
     const removed = await this.#parts.stores.holds.removeHold(await this.#heldId(of));
     if (removed !== undefined) return removed;
-    throw new ParleyError('BAD_FIELD', 'there is no such hold; "hold list" shows them', {
+    throw new ParleyError('BAD_FIELD', 'there is no such hold; run "hold list" to see holds', {
       field: 'of',
     });
   }

@@ -58,20 +58,26 @@ export class Profiles {
 
   async getMany(caller: Caller, userIds: readonly string[]): Promise<readonly User[]> {
     if (userIds.length > USERS_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${USERS_MAX} ids at once`, { field: 'ids' });
+      throw new ParleyError('BAD_FIELD', `at most ${USERS_MAX} ids are allowed per request`, {
+        field: 'ids',
+      });
     const ids = userIds.map((id) => userIdOf(id, 'ids'));
     return this.#seenBy(caller, await this.#store.findAccounts([...new Set(ids)]));
   }
 
   async hidingReads(userIds: readonly UserId[]): Promise<readonly UserId[]> {
     if (userIds.length > HIDING_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${HIDING_MAX} ids at once`, { field: 'ids' });
+      throw new ParleyError('BAD_FIELD', `at most ${HIDING_MAX} ids are allowed per request`, {
+        field: 'ids',
+      });
     return this.#store.hidingReads(userIds);
   }
 
   async presences(userIds: readonly UserId[]): Promise<readonly UserPresence[]> {
     if (userIds.length > PRESENCES_MAX)
-      throw new ParleyError('BAD_FIELD', `at most ${PRESENCES_MAX} ids at once`, { field: 'ids' });
+      throw new ParleyError('BAD_FIELD', `at most ${PRESENCES_MAX} ids are allowed per request`, {
+        field: 'ids',
+      });
     const rows = await this.#store.findAccounts(userIds);
     return rows.map(({ userId, status, lastSeenTimeMs, lastSeenPrivacy, version }) => {
       const isShown = lastSeenPrivacy !== 'none';
@@ -163,10 +169,13 @@ export class Profiles {
       const write = { userId, version, fields, isRenamed, timeMs };
       const written = await this.#store.updateProfile(write);
       if (written === 'taken')
-        throw new ParleyError('USERNAME_TAKEN', 'this user name belongs to somebody else');
+        throw new ParleyError('USERNAME_TAKEN', 'this username is already taken');
       if (written !== 'stale') return written;
     }
-    throw new ParleyError('VERSION_CONFLICT', 'the profile was changed meanwhile: read it again');
+    throw new ParleyError(
+      'VERSION_CONFLICT',
+      'the profile was changed concurrently: read it again',
+    );
   }
 
   async #row(caller: Caller, id: string): Promise<AccountRow> {
@@ -232,7 +241,10 @@ function statusOf(row: AccountRow, viewer: UserId, relation: Relation | undefine
 /** Updates the keys that are present. null clears a field. */
 function patched(row: AccountRow, patch: UserPatch): ProfileFields {
   if (patch.username !== undefined && row.kind === 'guest')
-    throw new ParleyError('SCOPE_REQUIRED', 'guests have no username: it needs an account');
+    throw new ParleyError(
+      'SCOPE_REQUIRED',
+      'guests cannot have a username: create an account first',
+    );
   const privacy = patch.privacy === null ? { reads: null, lastSeen: null } : (patch.privacy ?? {});
   return {
     username: patch.username === undefined ? row.username : checkUsername(patch.username),
@@ -280,7 +292,9 @@ function oneOf<T extends string>(
   if (given === undefined) return kept;
   const found = given === null || given === '' ? set[0] : set.find((each) => each === given);
   if (found !== undefined) return found;
-  throw new ParleyError('UNKNOWN_FIELD', `${field} is none of ${set.join(', ')}`, { path: field });
+  throw new ParleyError('UNKNOWN_FIELD', `${field} must be one of ${set.join(', ')}`, {
+    path: field,
+  });
 }
 
 function etagOf(row: AccountRow): string {

@@ -35,8 +35,9 @@ export class PublicKeys {
     const { userId, deviceId } = caller;
     const { accountKey, packages, lastPackage, replace } = request;
     if (accountKey.length !== ACCOUNT_KEY_BYTES)
-      throw badField('accountKey', `does not have ${ACCOUNT_KEY_BYTES} bytes`);
-    if (packages.length > PACKAGES_MAX) throw badField('packages', `are more than ${PACKAGES_MAX}`);
+      throw badField('accountKey', `must be ${ACCOUNT_KEY_BYTES} bytes long`);
+    if (packages.length > PACKAGES_MAX)
+      throw badField('packages', `must have at most ${PACKAGES_MAX} entries`);
     for (const [i, one] of packages.entries()) {
       if (one.length === 0) throw badField(`packages[${i}]`, 'is empty');
       checkSize(one, PACKAGE_BYTES_MAX, `packages[${i}]`);
@@ -57,7 +58,7 @@ export class PublicKeys {
     if (left === 'other-key')
       throw new ParleyError(
         'VERSION_CONFLICT',
-        'the account has another key: read it from the vault, or begin anew with `replace`',
+        'the account has a different key: read it from the vault, or reset it with `replace`',
       );
     return { packages: left };
   }
@@ -94,6 +95,6 @@ export class PublicKeys {
 
 /** Removes duplicates. */
 function userIdsOf(ids: readonly string[]): ReturnType<typeof userIdOf>[] {
-  if (ids.length > USERS_MAX) throw badField('userIds', `are more than ${USERS_MAX}`);
+  if (ids.length > USERS_MAX) throw badField('userIds', `must have at most ${USERS_MAX} entries`);
   return [...new Set(ids.map((id, i) => userIdOf(id, `userIds[${i}]`)))];
 }

@@ -27,18 +27,18 @@ export function registrationOf(
 function oneOf<T extends string>(set: readonly T[], given: string | undefined, field: string): T {
   const found = set.find((each) => each === given);
   if (found !== undefined) return found;
-  throw new ParleyError('BAD_FIELD', `${field} is none of ${set.join(', ')}`, { field });
+  throw new ParleyError('BAD_FIELD', `${field} must be one of ${set.join(', ')}`, { field });
 }
 
 function checkToken(provider: PushProvider, token: string): string {
   if (token === '') throw badToken('is missing');
   if (token.length > TOKEN_CHARACTERS_MAX) throw badToken('is too long');
   if (provider === 'apns') {
-    if (!APNS_TOKEN.test(token)) throw badToken('is the device token in hexadecimal digits');
+    if (!APNS_TOKEN.test(token)) throw badToken('must be a hexadecimal device token');
     return token.toLowerCase();
   }
   if (provider === 'fcm') {
-    if (!FCM_TOKEN.test(token)) throw badToken('is no registration token of FCM');
+    if (!FCM_TOKEN.test(token)) throw badToken('is not an FCM registration token');
     return token;
   }
   return JSON.stringify(subscriptionOf(token));
@@ -50,11 +50,11 @@ function subscriptionOf(token: string): object {
   try {
     read = JSON.parse(token);
   } catch {
-    throw badToken('is the subscription as JSON: {"endpoint":"https://…","keys":{…}}');
+    throw badToken('must be the subscription as JSON: {"endpoint":"https://…","keys":{…}}');
   }
   const { endpoint, keys } = (read ?? {}) as { endpoint?: unknown; keys?: Record<string, unknown> };
   if (typeof endpoint !== 'string' || !URL.canParse(endpoint) || !/^https?:/.test(endpoint))
-    throw badToken('has no endpoint: an https URL');
+    throw badToken('must have an https URL as its endpoint');
   const p256dh = keyOf(keys?.['p256dh'], KEY_BYTES, 'p256dh');
   const auth = keyOf(keys?.['auth'], SECRET_BYTES, 'auth');
   return { endpoint, keys: { p256dh, auth } };

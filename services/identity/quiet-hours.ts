@@ -9,9 +9,10 @@ export function quietHoursText(given: Partial<QuietHours> | null): string {
   if (given === null) return '';
   const { from = '', to = '', timeZone = '' } = given;
   for (const [field, time] of Object.entries({ from, to }))
-    if (!TIME.test(time)) throw bad(field, 'is a time such as 22:00');
-  if (from === to) throw bad('to', 'is the time of from: there would be no other hours');
-  if (!isTimeZone(timeZone)) throw bad('timeZone', 'is the name of a time zone: Europe/Berlin');
+    if (!TIME.test(time)) throw bad(field, 'must be a time such as 22:00');
+  if (from === to) throw bad('to', 'must differ from quietHours.from');
+  if (!isTimeZone(timeZone))
+    throw bad('timeZone', 'must be a time zone name such as Europe/Berlin');
   return [from, to, timeZone].join(' ');
 }
 

@@ -43,7 +43,7 @@ export class RefreshTokens {
     const head = bytes.subarray(0, HEAD_BYTES);
     const mac = bytes.subarray(HEAD_BYTES);
     if (mac.length !== MAC_BYTES || !timingSafeEqual(mac, this.#mac(head)))
-      throw new ParleyError('TOKEN_INVALID', 'this is not a refresh token of this server');
+      throw new ParleyError('TOKEN_INVALID', 'this refresh token is not valid for this server');
     // Decode boundary: the MAC authenticates the embedded session ID.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const sessionId = encodeId('ses', head) as SessionId;

@@ -42,7 +42,7 @@ export class Reports {
       throw new ParleyError('BAD_ID', 'requestId is not a UUID', { field: 'requestId' });
     const userId = userIdOf(request.userId, 'userId');
     if (userId === caller.userId)
-      throw new ParleyError('BAD_FIELD', 'nobody reports himself', { field: 'userId' });
+      throw new ParleyError('BAD_FIELD', 'you cannot report yourself', { field: 'userId' });
     const text = checkWords(request.text, 'text');
     if ((await this.#accounts.findAccounts([userId])).length === 0)
       throw new ParleyError('USER_UNKNOWN', 'there is no user with this id');
@@ -66,7 +66,7 @@ export class Reports {
     if (made !== 'limited') return made;
     throw new ParleyError(
       'RATE_LIMITED',
-      `at most ${REPORTS_PER_HOUR_MAX} reports an hour`,
+      `you can send at most ${REPORTS_PER_HOUR_MAX} reports per hour`,
       {},
       { retryAfterMs: HOUR_MS / REPORTS_PER_HOUR_MAX },
     );

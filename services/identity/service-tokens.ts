@@ -67,7 +67,7 @@ function hashOf(token: string): Uint8Array {
 function scopeOf(text: string): ServiceScope {
   const scope = SERVICE_SCOPES.find((each) => each === text);
   if (scope !== undefined) return scope;
-  throw new ParleyError('BAD_FIELD', `a scope is one of ${SERVICE_SCOPES.join(', ')}`, {
+  throw new ParleyError('BAD_FIELD', `scope must be one of ${SERVICE_SCOPES.join(', ')}`, {
     field: 'scopes',
   });
 }

@@ -74,7 +74,10 @@ export class Sessions {
   async mustBeNew(sessionId: SessionId): Promise<void> {
     const row = await this.#parts.store.findSession(sessionId);
     if (this.#parts.clock.nowMs() - (row?.createTimeMs ?? 0) <= NEW_MS) return;
-    throw new ParleyError('STEP_UP_REQUIRED', 'sign in again: this cannot be undone');
+    throw new ParleyError(
+      'STEP_UP_REQUIRED',
+      'this action cannot be undone and requires a recent sign-in: sign in again',
+    );
   }
 
   async refresh(refreshToken: string): Promise<Tokens> {
@@ -150,12 +153,12 @@ export class Sessions {
     // A number above the current one means that the database was restored. That is not theft, but the token is still
     // invalid.
     if (count >= row.refreshCount)
-      throw new ParleyError('TOKEN_INVALID', 'this refresh token is not known: sign in anew');
+      throw new ParleyError('TOKEN_INVALID', 'unknown refresh token: sign in again');
     await this.revoke({ userId: row.userId, sessionId });
     this.#parts.onCopied(row);
     throw new ParleyError(
       'REFRESH_REUSED',
-      'an old refresh token was used again: the session was signed out',
+      'an old refresh token was reused: the session was signed out',
     );
   }
 
@@ -169,7 +172,7 @@ export class Sessions {
     if (row === undefined || row.isRevoked) throw revoked();
     const nowMs = this.#parts.clock.nowMs();
     if (row.refreshExpireTimeMs <= nowMs || row.expireTimeMs <= nowMs)
-      throw new ParleyError('TOKEN_EXPIRED', 'the session has expired: sign in anew');
+      throw new ParleyError('TOKEN_EXPIRED', 'the session has expired: sign in again');
     return row;
   }
 
@@ -191,5 +194,5 @@ export class Sessions {
 }
 
 function revoked(): ParleyError {
-  return new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in anew');
+  return new ParleyError('SESSION_REVOKED', 'this session was signed out: sign in again');
 }

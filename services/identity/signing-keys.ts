@@ -40,7 +40,7 @@ export async function openKeys(
   const newest = (kind: StoredKey['kind']): StoredKey => {
     const key = keys.findLast((each) => each.kind === kind);
     if (key !== undefined) return key;
-    throw new ParleyError('BACKEND_UNAVAILABLE', `the ${kind} key vanished from the database`);
+    throw new ParleyError('BACKEND_UNAVAILABLE', `the ${kind} key is missing from the database`);
   };
   const signing = newest('sign');
   return {
@@ -69,7 +69,7 @@ function open(wrap: KeyWrap, key: StoredKey): Uint8Array {
   } catch (cause) {
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `the key ${key.keyId} in the accounts' database was sealed with another key file: put the right one at PARLEY_KEY_FILE`,
+      `the key ${key.keyId} in the accounts database was encrypted with a different key file: put the correct file at PARLEY_KEY_FILE`,
       {},
       { cause },
     );

@@ -16,7 +16,7 @@ const CONTROL = /[\u0000-\u0008\u000b-\u001f]/;
 
 export function checkUsername(username: unknown): string {
   if (typeof username !== 'string' || !USERNAME.test(username))
-    throw badText('username', 'a user name has 3 to 50 characters of a-z 0-9 . _ -');
+    throw badText('username', 'a username must have 3 to 50 characters from a-z 0-9 . _ -');
   return username;
 }
 
@@ -102,7 +102,7 @@ function badText(field: string, message: string): ParleyError {
 function weak(field: string): ParleyError {
   return new ParleyError(
     'WEAK_PASSWORD',
-    `a password has ${PASSWORD_MIN} to ${PASSWORD_MAX} characters`,
+    `a password must have ${PASSWORD_MIN} to ${PASSWORD_MAX} characters`,
     { field, rule: 'length' },
   );
 }

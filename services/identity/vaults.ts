@@ -53,20 +53,21 @@ export class Vaults {
     // This is a retry of a call whose response was lost.
     if (found.isWritten) return { version: found.version };
     if (found.version === version && !found.hasRoom)
-      throw new ParleyError('QUOTA_EXCEEDED', `a vault has at most ${bytesMax} bytes`);
-    throw new ParleyError('VERSION_CONFLICT', 'the entry was changed meanwhile: read it again', {
+      throw new ParleyError('QUOTA_EXCEEDED', `a vault can hold at most ${bytesMax} bytes`);
+    throw new ParleyError('VERSION_CONFLICT', 'the entry was changed concurrently: read it again', {
       version: found.version,
     });
   }
 
   async get(caller: Caller, request: GetVaultRequest): Promise<VaultPage> {
     const { names, prefix, pageToken } = request;
-    if (names.length > NAMES_MAX) throw badField('names', `are more than ${NAMES_MAX}`);
+    if (names.length > NAMES_MAX) throw badField('names', `must have at most ${NAMES_MAX} entries`);
     for (const [i, name] of names.entries()) checkName(name, `names[${i}]`);
-    if (!PREFIX.test(prefix)) throw badField('prefix', 'is no beginning of a name');
-    if (names.length > 0 && prefix !== '') throw badField('prefix', 'is given beside names');
+    if (!PREFIX.test(prefix)) throw badField('prefix', 'is not a valid name prefix');
+    if (names.length > 0 && prefix !== '')
+      throw badField('prefix', 'cannot be combined with names');
     if (!PREFIX.test(pageToken))
-      throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not one of this list');
+      throw new ParleyError('BAD_PAGE_TOKEN', 'this page token is not valid for this list');
     const { entries, hasMore } = await this.#parts.store.listEntries({
       userId: caller.userId,
       names,
@@ -90,5 +91,5 @@ export class Vaults {
 
 function checkName(name: string, field: string): void {
   if (!NAME.test(name))
-    throw badField(field, 'does not have 1 to 100 characters of a-z A-Z 0-9 . _ / -');
+    throw badField(field, 'must have 1 to 100 characters from a-z A-Z 0-9 . _ / -');
 }

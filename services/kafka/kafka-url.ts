@@ -44,7 +44,7 @@ export function kafkaTargetIn(url: string): KafkaTarget {
     .split(',')
     .map((host) => (/:\d+$/.test(host) ? host : `${host}:${DEFAULT_PORT}`));
   if (whole === undefined || mechanism === undefined || !isKnown || hosts.split(',').includes(''))
-    throw new ParleyError('BAD_FIELD', 'this is no address of a Kafka', { field: 'kafkaUrl' });
+    throw new ParleyError('BAD_FIELD', 'invalid Kafka URL', { field: 'kafkaUrl' });
   return {
     ...{ brokers, isTls: tls === 's', caFile: options.get('ca') ?? '' },
     sasl:

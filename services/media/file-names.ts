@@ -16,7 +16,10 @@ export function renditionFileOf(
 }
 
 export function unknownMedia(): ParleyError {
-  return new ParleyError('MEDIA_UNKNOWN', 'there is no such file that you may see');
+  return new ParleyError(
+    'MEDIA_UNKNOWN',
+    'the file does not exist, or you do not have access to it',
+  );
 }
 
 export function keyOf(mediaId: string): string {

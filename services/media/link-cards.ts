@@ -103,7 +103,12 @@ export class LinkCards {
     this.#windows.set(user, window);
     if (++window.count <= PER_MINUTE_MAX) return;
     const retryAfterMs = Math.ceil(window.endMs - nowMs);
-    throw new ParleyError('RATE_LIMITED', 'too many cards a minute', {}, { retryAfterMs });
+    throw new ParleyError(
+      'RATE_LIMITED',
+      'too many link previews per minute',
+      {},
+      { retryAfterMs },
+    );
   }
 
   async #page(url: string): Promise<SeenPage | undefined> {

@@ -14,7 +14,7 @@ export function mimeTypeOf(text: string): string {
   const type = (text.split(';')[0] ?? '').trim().toLowerCase();
   if (type === '') return 'application/octet-stream';
   if (!MIME.test(type))
-    throw new ParleyError('BAD_FIELD', 'mimeType is no type such as image/png', {
+    throw new ParleyError('BAD_FIELD', 'mimeType must be a MIME type such as image/png', {
       field: 'mimeType',
     });
   return type;
@@ -25,7 +25,7 @@ export function kindOf(given: string, mimeType: string): MediaKind {
   const natural = KINDS.find((kind) => mimeType.startsWith(`${kind}/`)) ?? 'file';
   if (given === '' || given === natural) return natural;
   if (given === 'file') return 'file';
-  throw new ParleyError('BAD_FIELD', `kind is ${natural} or file for ${mimeType}`, {
+  throw new ParleyError('BAD_FIELD', `kind must be ${natural} or file for ${mimeType}`, {
     field: 'kind',
   });
 }

@@ -60,7 +60,7 @@ const LINKS_AT_ONCE = 100;
 /** Links created within this window are identical. */
 const LINK_STEP_MS = 5 * 60_000;
 const HASH_BYTES = 32;
-const NO_HASH = 'is not a SHA-256: 32 bytes in base64';
+const NO_HASH = 'must be a SHA-256 hash: 32 bytes in base64';
 const SOON_MS = 10_000;
 
 export class Media implements MediaService, MediaReading {
@@ -83,11 +83,11 @@ export class Media implements MediaService, MediaReading {
     const mimeType = this.#allowedType(asked.mimeType);
     const kind = kindOf(asked.kind, mimeType);
     const name = normalizeFileName(asked.name);
-    if (!(sizeBytes > 0)) throw badField('sizeBytes', 'is not above 0');
+    if (!(sizeBytes > 0)) throw badField('sizeBytes', 'must be greater than 0');
     if (sizeBytes > settings.mediaFileBytesMax)
       throw new ParleyError(
         'PAYLOAD_TOO_LARGE',
-        `a file may have at most ${settings.mediaFileBytesMax} bytes`,
+        `a file can be at most ${settings.mediaFileBytesMax} bytes`,
         { field: 'sizeBytes', max: String(settings.mediaFileBytesMax) },
       );
     if (sha256.length > 0 && sha256.length !== HASH_BYTES) throw badField('sha256', NO_HASH);
@@ -115,7 +115,7 @@ export class Media implements MediaService, MediaReading {
     await files.remove(fileOf(row));
     const first = requestId === '' ? undefined : await tables.findRequest(owner, requestId);
     if (first !== undefined) return this.#uploadOf(first, parts);
-    throw new ParleyError('QUOTA_EXCEEDED', 'there is no space left for files of this account', {
+    throw new ParleyError('QUOTA_EXCEEDED', 'this account’s storage quota is exceeded', {
       max: String((await tables.ownBytesMax(owner)) ?? bytesMax),
     });
   }
@@ -140,13 +140,13 @@ export class Media implements MediaService, MediaReading {
     const received = await this.#hashes.received(row);
     const missing = missingOf(row.sizeBytes, new Set(received.map(({ number }) => number)));
     if (missing.length > 0)
-      throw new ParleyError('MEDIA_NOT_READY', 'some parts have not arrived yet', {
+      throw new ParleyError('MEDIA_NOT_READY', 'some parts have not been uploaded yet', {
         parts: missing.slice(0, LINKS_AT_ONCE).join(','),
       });
     const sizes = received.every(
       ({ number, sizeBytes }) => sizeBytes === partBytesOf(row.sizeBytes, number),
     );
-    if (!sizes) throw badField('sizeBytes', 'is not that of the parts');
+    if (!sizes) throw badField('sizeBytes', 'does not match the uploaded parts');
     const hash = createHash('sha256');
     for (const part of received) hash.update(part.sha256);
     const whole = Uint8Array.from(hash.digest());
@@ -154,7 +154,10 @@ export class Media implements MediaService, MediaReading {
       (wanted) => wanted.length === 0 || sameBytes(wanted, whole),
     );
     if (!isWanted)
-      throw new ParleyError('CHECKSUM_MISMATCH', 'the parts do not make the announced file');
+      throw new ParleyError(
+        'CHECKSUM_MISMATCH',
+        'the uploaded parts do not match the declared file',
+      );
     await files.finish(file, received);
     await this.#hashes.verify(row, received);
     const state = (await this.#needsProcessing(row)) ? 'processing' : 'ready';
@@ -239,7 +242,7 @@ export class Media implements MediaService, MediaReading {
     if (row.state !== 'uploading') throw unknownMedia();
     const isFitting =
       number <= partCountOf(row.sizeBytes) && bytes.length <= partBytesOf(row.sizeBytes, number);
-    if (!isFitting) throw badField('sizeBytes', 'is above what was announced');
+    if (!isFitting) throw badField('sizeBytes', 'exceeds the declared size');
     const sha256 = createHash('sha256').update(bytes).digest();
     const part = { number, sizeBytes: bytes.length, sha256 };
     await this.#hashes.announce(row, [part]);
@@ -248,7 +251,7 @@ export class Media implements MediaService, MediaReading {
 
   async fitMedia(owner: string, mediaId: string, sizeBytes: number): Promise<void> {
     const row = await this.#own(owner, mediaId);
-    if (sizeBytes > row.sizeBytes) throw badField('sizeBytes', 'is above what was announced');
+    if (sizeBytes > row.sizeBytes) throw badField('sizeBytes', 'exceeds the declared size');
     await this.#parts.tables.fit(mediaId, sizeBytes);
   }
 
@@ -280,7 +283,7 @@ export class Media implements MediaService, MediaReading {
   #allowedType(given: string): string {
     const mimeType = mimeTypeOf(given);
     if (!isAllowed(mimeType, this.#parts.settings.mediaTypes))
-      throw new ParleyError('MEDIA_TYPE', `this server takes no files of type ${mimeType}`, {
+      throw new ParleyError('MEDIA_TYPE', `this server does not accept files of type ${mimeType}`, {
         field: 'mimeType',
       });
     return mimeType;
@@ -305,7 +308,8 @@ export class Media implements MediaService, MediaReading {
     asked: readonly Plain<PartHash>[],
     isNew = false,
   ): Promise<Fields<Upload>> {
-    if (asked.length > LINKS_AT_ONCE) throw badField('parts', `has more than ${LINKS_AT_ONCE}`);
+    if (asked.length > LINKS_AT_ONCE)
+      throw badField('parts', `has more than ${LINKS_AT_ONCE} entries`);
     const { files, clock } = this.#parts;
     const { sizeBytes } = row;
     const file = fileOf(row);
@@ -315,7 +319,7 @@ export class Media implements MediaService, MediaReading {
     const wanted: Part[] = [];
     for (const [i, { number, sha256 }] of asked.entries()) {
       if (number < 1 || number > partCountOf(sizeBytes))
-        throw badField(`parts[${i}].number`, 'is no part of this file');
+        throw badField(`parts[${i}].number`, 'is not a part of this file');
       if (sha256.length !== HASH_BYTES) throw badField(`parts[${i}].sha256`, NO_HASH);
       const isThere = received.some(
         (part) => part.number === number && sameBytes(part.sha256, sha256),

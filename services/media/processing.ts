@@ -85,7 +85,7 @@ export class MediaProcessing {
       const working = this.#workOff(state)
         .catch((thrown: unknown) => {
           const { reason } = toParleyError(thrown);
-          this.#parts.log.warn('files wait for their processing', { reason });
+          this.#parts.log.warn('file processing is delayed', { reason });
         })
         .finally(() => this.#working.delete(state));
       this.#working.set(state, working);

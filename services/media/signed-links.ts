@@ -39,9 +39,9 @@ export class SignedLinks {
     said.sort();
     const wanted = this.#signature(method, path, said);
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted))
-      throw new ParleyError('TOKEN_INVALID', 'this link was not made by this server');
+      throw new ParleyError('TOKEN_INVALID', 'this link was not signed by this server');
     if (!(Number(said.get(EXPIRES)) > nowMs))
-      throw new ParleyError('TOKEN_EXPIRED', 'this link has expired: ask for a new one');
+      throw new ParleyError('TOKEN_EXPIRED', 'this link has expired: request a new one');
   }
 
   #signature(method: string, path: string, said: URLSearchParams): Buffer {

@@ -80,10 +80,10 @@ describe('user-supplied hosts', () => {
     const to = await dialed('https://push.lan/x', ['192.168.1.5'], true);
     assert.equal(typeof to === 'string' ? to : to.address, '192.168.1.5');
     assert.equal(urlFault('http://push.lan/x', { allowsPrivate: true }), undefined);
-    assert.equal(urlFault('http://push.example/x', { allowsPrivate: false }), 'it is no https URL');
+    assert.equal(urlFault('http://push.example/x', { allowsPrivate: false }), 'it must use https');
     assert.equal(
       urlFault('https://a:b@push.example/x', { allowsPrivate: true }),
-      'it has a user name in it',
+      'it must not contain a username',
     );
   });
 });

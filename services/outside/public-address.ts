@@ -79,12 +79,12 @@ export function urlFault(
   url: string,
   rules: Pick<AddressRules, 'allowsPrivate' | 'allowsCleartext' | 'setting'>,
 ): string | undefined {
-  if (!URL.canParse(url)) return 'it is no whole URL, such as https://shop.example/events';
+  if (!URL.canParse(url)) return 'it must be an absolute URL, such as https://shop.example/events';
   const { protocol, username, password, hostname } = new URL(url);
-  if (username !== '' || password !== '') return 'it has a user name in it';
+  if (username !== '' || password !== '') return 'it must not contain a username';
   const isClearAllowed = rules.allowsPrivate || rules.allowsCleartext === true;
   if (protocol !== 'https:' && (protocol !== 'http:' || !isClearAllowed))
-    return isClearAllowed ? 'it is no http or https URL' : `it is no https URL${hintOf(rules)}`;
+    return isClearAllowed ? 'it must use http or https' : `it must use https${hintOf(rules)}`;
   const host = bare(hostname);
   const isAllowed = rules.allowsPrivate || isIP(host) === 0 || isPublic(host);
   return isAllowed ? undefined : privateFault(host, rules);
@@ -95,7 +95,7 @@ function privateFault(host: string, rules: Pick<AddressRules, 'setting'>): strin
 }
 
 function hintOf({ setting }: Pick<AddressRules, 'setting'>): string {
-  return setting === undefined ? '' : ` (${setting}=on allows that)`;
+  return setting === undefined ? '' : ` (set ${setting}=on to allow this)`;
 }
 
 /** Strips the brackets that surround an IPv6 address in a URL. */

@@ -53,10 +53,10 @@ export class PublicFetch {
     let { url } = request;
     for (let redirects = 0; ; redirects++) {
       const fault = urlFault(url, this.#rules);
-      if (fault !== undefined) throw new ParleyError('BAD_FIELD', `the URL is of no use: ${fault}`);
+      if (fault !== undefined) throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`);
       const answer = await this.#ask({ ...request, url }, signal).catch((thrown: unknown) => {
         throw signal.aborted
-          ? new ParleyError('DEADLINE', `no answer within ${request.deadlineMs / 1000} s`)
+          ? new ParleyError('DEADLINE', `no response within ${request.deadlineMs / 1000} s`)
           : refusalOf(thrown);
       });
       const next = redirects < redirectsMax ? redirectionIn(answer) : undefined;
@@ -77,7 +77,7 @@ export class PublicFetch {
     const isTls = new URL(url).protocol === 'https:';
     return new Promise((done, fail) => {
       // Node reports an abort only once the request has a socket, not during a DNS lookup or in the agent's queue.
-      signal.addEventListener('abort', () => fail(new Error('the deadline passed')));
+      signal.addEventListener('abort', () => fail(new Error('the request timed out')));
       signal.throwIfAborted();
       const asked = (isTls ? httpsRequest : httpRequest)(
         url,

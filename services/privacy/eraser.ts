@@ -179,7 +179,7 @@ class Step {
     const dueMs = this.#clock.nowMs() + LEASE_MS;
     this.row = { ...this.row, dueMs, ...change };
     const isOurs = await this.#store.save(this.row, this.#claimedMs);
-    if (!isOurs) throw new NotClaimed('another node goes on with this erasure');
+    if (!isOurs) throw new NotClaimed('another node has taken over this erasure');
     this.#claimedMs = this.row.dueMs ?? 0;
   }
 }

@@ -35,7 +35,7 @@ export class HoldKeeper {
 
   constructor(parts: HoldKeeperParts) {
     this.#parts = parts;
-    this.#turns = new Turns({ ...parts, name: 'telling of holds', max: 1 });
+    this.#turns = new Turns({ ...parts, name: 'applying legal holds', max: 1 });
   }
 
   start(): void {

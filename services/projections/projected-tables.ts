@@ -249,11 +249,13 @@ export class ProjectedTables {
         [this.#holder],
       );
       isHeld = held.length > 0;
-      if (!isHeld) throw new NotHeld('another server fills the tables');
+      if (!isHeld) throw new NotHeld('another server is updating the projection tables');
       await work(session);
     });
     await written.catch((thrown: unknown) => {
-      throw isHeld ? toParleyError(thrown) : new NotHeld('another server fills the tables');
+      throw isHeld
+        ? toParleyError(thrown)
+        : new NotHeld('another server is updating the projection tables');
     });
   }
 

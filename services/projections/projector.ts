@@ -53,7 +53,7 @@ export class Projector implements Consumer, Positions {
     const { journal, clock, timers, log } = parts;
     this.#parts = parts;
     this.#follower = new JournalFollower({
-      name: 'filling tables in PostgreSQL',
+      name: 'updating the PostgreSQL projection tables',
       journal,
       positions: this,
       consumer: this,
@@ -150,7 +150,8 @@ export class Projector implements Consumer, Positions {
   }
 
   #generation(): number {
-    if (this.#held === undefined) throw new NotHeld('another server fills the tables');
+    if (this.#held === undefined)
+      throw new NotHeld('another server is updating the projection tables');
     return generationOf(this.#held);
   }
 

@@ -66,7 +66,7 @@ export function joinedWith(writes: readonly DeliveryWrite[]): readonly DeliveryW
   return writes.map((one) => {
     const last = pushed.get(`${one.device} ${one.conversation}`) ?? 0;
     if (one.dueMs === undefined || one.sequence >= last) return one;
-    const said = { atMs: one.said.atMs, what: 'a later message stands for it' };
+    const said = { atMs: one.said.atMs, what: 'superseded by a later message' };
     return { ...one, state: 'joined', dueMs: undefined, said };
   });
 }

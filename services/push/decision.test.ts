@@ -51,24 +51,28 @@ describe('whether a message is pushed to a device', () => {
 
   it('a device with a responsive connection shows the message itself, and a sleeping device is notified', () => {
     const live = heard(PHONE, T - 1);
-    assert.equal(said({ live }), 'it has a connection');
-    assert.equal(said({ live, deliveredThrough: 5 }), 'it has a connection', 'another one got it');
+    assert.equal(said({ live }), 'the device is connected');
+    assert.equal(
+      said({ live, deliveredThrough: 5 }),
+      'the device is connected',
+      'another one got it',
+    );
     assert.equal(
       said({ live: heard(PHONE, T + 50), deliveredThrough: 5 }, T + 60),
-      'shown by its connection',
+      'delivered over the device’s connection',
     );
     assert.equal(said({ live }, T + ANSWER_MS), 'push');
   });
 
   it('a block suppresses notifications, even for mentions', () => {
     const mention = { ...MESSAGE, isMention: true };
-    assert.equal(said({ isBlocked: true }, T, mention), 'a block is between the two');
+    assert.equal(said({ isBlocked: true }, T, mention), 'one user has blocked the other');
   });
 
   it('muted conversations never notify, and mentions-only conversations notify only for mentions', () => {
     const mention = { ...MESSAGE, isMention: true };
     assert.equal(said({ level: 'none' }, T, mention), 'the conversation is muted');
-    assert.equal(said({ level: 'mentions' }), 'only mentions are wanted');
+    assert.equal(said({ level: 'mentions' }), 'notifications are set to mentions only');
     assert.equal(said({ level: 'mentions' }, T, mention), 'push');
   });
 

@@ -42,16 +42,17 @@ export function decide(
 ): Decision {
   const { readThrough, deliveredThrough, level, live } = reader;
   if (readThrough >= sequence) return { is: 'drop', why: 'read' };
-  if (reader.isBlocked) return { is: 'drop', why: 'a block is between the two' };
+  if (reader.isBlocked) return { is: 'drop', why: 'one user has blocked the other' };
   if (level === 'none') return { is: 'drop', why: 'the conversation is muted' };
-  if (level === 'mentions' && !isMention) return { is: 'drop', why: 'only mentions are wanted' };
+  if (level === 'mentions' && !isMention)
+    return { is: 'drop', why: 'notifications are set to mentions only' };
   const own = live.find((one) => one.device === device);
   if (own !== undefined) {
     // Both checks are needed: another device may have received the message, and node clocks differ.
     if (deliveredThrough >= sequence && own.heardMs >= timeMs)
-      return { is: 'drop', why: 'shown by its connection' };
+      return { is: 'drop', why: 'delivered over the device’s connection' };
     const untilMs = timeMs + ANSWER_MS;
-    if (nowMs < untilMs) return { is: 'wait', untilMs, why: 'it has a connection' };
+    if (nowMs < untilMs) return { is: 'wait', untilMs, why: 'the device is connected' };
   }
   const usedMs = Math.max(...live.map((one) => one.usedMs), -Infinity);
   const untilMs = usedMs + IN_USE_MS;

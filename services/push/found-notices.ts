@@ -74,7 +74,7 @@ export class FoundNotices {
   #inTime(answer: Promise<Plain<NoticesAnswer>>): Promise<Plain<NoticesAnswer>> {
     return new Promise((done, fail) => {
       const late = this.#timers.after(ANSWER_MS_MAX, () =>
-        fail(new ParleyError('SHARD_UNAVAILABLE', 'a shard does not answer')),
+        fail(new ParleyError('SHARD_UNAVAILABLE', 'a shard did not respond')),
       );
       answer.then(done, fail).finally(() => late.cancel());
     });

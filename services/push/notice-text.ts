@@ -18,7 +18,7 @@ export const TEST_MESSAGE: PushMessage = {
   lifeMs: 60_000,
   badge: undefined,
   title: 'Parley',
-  body: 'Notifications reach this device.',
+  body: 'Notifications are working on this device.',
   data: {},
 };
 

@@ -63,7 +63,7 @@ export class PushDesk {
     if (found === undefined)
       throw new ParleyError(
         'DEVICE_UNKNOWN',
-        'you have no device with this id that gets push notifications',
+        'you have no device with this id that is registered for push notifications',
       );
     for (const untilMs = clock.monotonicMs() + TEST_MS_MAX; clock.monotonicMs() < untilMs; ) {
       await sleep(LOOK_MS);
@@ -90,7 +90,7 @@ export class PushDesk {
     if (added === 'too many')
       throw new ParleyError(
         'RATE_LIMITED',
-        `a user gets at most ${NOTICES_MAX} notifications of services an hour`,
+        `a user can receive at most ${NOTICES_MAX} service notifications per hour`,
         {},
         { retryAfterMs: 600_000 },
       );
@@ -112,7 +112,7 @@ function namedId(
 ): Uint8Array {
   const request = decodeUuid(requestId);
   if (request === undefined)
-    throw new ParleyError('BAD_FIELD', 'requestId is no UUID', { field: 'requestId' });
+    throw new ParleyError('BAD_FIELD', 'requestId is not a UUID', { field: 'requestId' });
   const hash = createHash('sha256').update('parley.notice.v1\0').update(user).update(request);
   const raw = new Uint8Array(hash.update(service).digest().subarray(0, 16));
   raw[6] = ((raw[6] ?? 0) & 15) | 0x80;
@@ -126,7 +126,7 @@ function check({ title, body, data }: NoticeRequest): void {
   if (codePointsOf(body) > BODY_MAX) throw bad('body', `has more than ${BODY_MAX} characters`);
   const names = Object.keys(data);
   const taken = names.find((name) => TAKEN.has(name));
-  if (taken !== undefined) throw bad('data', `may not have ${taken}, which is Parley's own`);
+  if (taken !== undefined) throw bad('data', `must not contain ${taken}, which Parley reserves`);
   const reserved = names.find((name) => RESERVED_BY_FCM.test(name));
   if (reserved !== undefined)
     throw bad('data', `has the key ${reserved}, which Android push (FCM) reserves: rename the key`);

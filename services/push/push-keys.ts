@@ -32,7 +32,10 @@ export async function openPushKeys(database: Database, keyWrap: KeyWrap): Promis
     [row] = await database.query(read, [NAME]);
   }
   if (row === undefined)
-    throw new ParleyError('BACKEND_UNAVAILABLE', 'the keys for push notifications vanished');
+    throw new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      'the push notification keys are missing from the database',
+    );
   const privateKey = Buffer.from(keyWrap.unwrap(bytesIn(row, 'wrapped'))).toString('base64url');
   return { publicKey: textIn(row, 'public_key'), privateKey };
 }

@@ -160,7 +160,7 @@ export class PushWorker implements Consumer, Metered {
     const asked = changes.map((change) =>
       this.#notices.changed(change).catch((thrown: unknown) => {
         failed.add(change.shard);
-        this.#parts.log.debug('a shard tells nothing new', {
+        this.#parts.log.debug('cannot process a shard’s changes for push notifications', {
           shard: change.shard,
           cause: toParleyError(thrown).message,
         });
@@ -230,11 +230,11 @@ export class PushWorker implements Consumer, Metered {
       const person = people.get(one.user);
       const target = person?.targets.find(({ device }) => device === one.device);
       if (person === undefined || target === undefined)
-        this.#over(one, 'dropped', 'the device is signed out, or wants no notifications');
+        this.#over(one, 'dropped', 'the device is signed out or has notifications turned off');
       else if (one.kind === 'message') messages.push({ ...one, person, target });
       else {
         const message = this.#otherMessage(one, person);
-        if (message === undefined) this.#over(one, 'dropped', 'nothing is left to say');
+        if (message === undefined) this.#over(one, 'dropped', 'nothing left to send');
         else void this.#deliver(one, target, message, one.tries);
       }
     }
@@ -246,7 +246,7 @@ export class PushWorker implements Consumer, Metered {
       if (going.has(keyOf(one.delivery))) continue;
       const write = this.#writeOf(one);
       const isJoined = one.decision.is === 'push';
-      if (isJoined) this.#over(one.delivery, 'joined', 'a later message stands for it');
+      if (isJoined) this.#over(one.delivery, 'joined', 'superseded by a later message');
       else this.#settlements.add({ ...write, tried: false });
     }
     await this.#sendNext(due, tries);
@@ -286,12 +286,12 @@ export class PushWorker implements Consumer, Metered {
       const member = one?.notice.members.find((each) => encodeUuid(each.user) === user);
       const message = one?.notice.messages.find((each) => each.sequence === sequence);
       if (one === undefined || member === undefined) {
-        this.#over(delivery, 'dropped', 'the user is no member any more');
+        this.#over(delivery, 'dropped', 'the user is no longer a member');
         return [];
       }
       if (message === undefined) {
         const isOlder = sequence < (one.notice.messages[0]?.sequence ?? 0);
-        if (isOlder) this.#over(delivery, 'joined', 'later messages stand for it');
+        if (isOlder) this.#over(delivery, 'joined', 'superseded by later messages');
         else this.#over(delivery, 'dropped', 'the message was deleted');
         return [];
       }
@@ -363,7 +363,7 @@ export class PushWorker implements Consumer, Metered {
     await this.#sent;
     // Deliveries that fail here become due again when their claim expires.
     this.#sent = this.#send(judged, tries).catch((cause: unknown) => {
-      this.#parts.log.debug('notifications wait', { cause: String(cause) });
+      this.#parts.log.debug('push notifications are delayed', { cause: String(cause) });
     });
   }
 
@@ -409,7 +409,7 @@ export class PushWorker implements Consumer, Metered {
       this.#delays.add(nowMs - delivery.timeMs);
     if (answer.is === 'gone')
       await tables.forget(target).catch((cause: unknown) => {
-        log.debug('a device that is gone could not be forgotten', { cause: String(cause) });
+        log.debug('cannot remove an invalid push registration', { cause: String(cause) });
       });
     const tried = answer.is !== 'later' || answer.isAway === true;
     const said = { atMs: nowMs, what: `${target.provider}: ${answer.text}` };
@@ -446,7 +446,7 @@ export class PushWorker implements Consumer, Metered {
     return {
       state: 'sending',
       dueMs: nowMs + CLAIM_MS,
-      said: { atMs: nowMs, what: 'to be pushed' },
+      said: { atMs: nowMs, what: 'queued for push' },
     };
   }
 

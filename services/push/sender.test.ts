@@ -53,6 +53,6 @@ describe('sending to push services', () => {
   it('rejects a device type without configured keys and names it', async () => {
     const sender = new Sender({ providers: {}, clock: new VirtualTime(), random });
     const { is, text } = await sender.send({ ...targetAt('a'), provider: 'apns' }, TEST_MESSAGE);
-    assert.deepEqual([is, text], ['refused', 'this server has no keys for apns']);
+    assert.deepEqual([is, text], ['refused', 'this server has no credentials for apns']);
   });
 });

@@ -48,11 +48,11 @@ export class Sender implements Metered {
     if (provider === undefined)
       return Promise.resolve({
         is: 'refused',
-        text: `this server has no keys for ${target.provider}`,
+        text: `this server has no credentials for ${target.provider}`,
       });
     const place = this.#placeOf(`${target.provider} ${provider.placeOf(target)}`);
     if (place === undefined || place.queue.length >= QUEUE_MAX)
-      return Promise.resolve(this.#putOff('too many are under way', 0));
+      return Promise.resolve(this.#putOff('too many requests in flight', 0));
     return new Promise((done) => {
       place.queue.push({ target, message, done });
       this.#next(provider, place);
@@ -91,7 +91,7 @@ export class Sender implements Metered {
     const restMs = window.restUntilMs - clock.monotonicMs();
     if (restMs > 0)
       for (const { done } of queue.splice(0))
-        done(this.#putOff('the push service is away', restMs));
+        done(this.#putOff('the push service is unavailable', restMs));
   }
 
   async #try(provider: Provider, place: Place, { target, message, done }: Waiting): Promise<void> {

@@ -59,7 +59,9 @@ export class Settlements {
       try {
         await this.#tables.settle(some);
       } catch (cause) {
-        this.#log.debug('answers of push services wait for the database', { cause: String(cause) });
+        this.#log.debug('cannot store push service responses in the database yet', {
+          cause: String(cause),
+        });
         this.#waiting.unshift(...some);
         this.#soon(AGAIN_MS);
         return;

@@ -41,16 +41,19 @@ export class WebhookDesk {
     const { url, from } = asked;
     const fault = url.length > URL_CHARS_MAX ? 'it is too long' : urlFault(url, rules);
     if (fault !== undefined)
-      throw new ParleyError('BAD_FIELD', `the URL is of no use: ${fault}`, { field: 'url' });
+      throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`, { field: 'url' });
     const topics = [...new Set(asked.topics)];
     const other = topics.find((topic) => !known.list().includes(topic));
     if (topics.length === 0 || other !== undefined)
       throw new ParleyError(
         'TOPIC_UNKNOWN',
-        `${other ?? 'no topic'} is of no use: topics are ${known.list().join(', ')}`,
+        `invalid topic (${other ?? 'none given'}): valid topics are ${known.list().join(', ')}`,
       );
     if ((await this.#webhooks()).length >= WEBHOOKS_MAX)
-      throw new ParleyError('QUOTA_EXCEEDED', `there are ${WEBHOOKS_MAX} webhooks already`);
+      throw new ParleyError(
+        'QUOTA_EXCEEDED',
+        `the limit of ${WEBHOOKS_MAX} webhooks has been reached`,
+      );
     const createTimeMs = clock.nowMs();
     const id = newId('whk', createTimeMs);
     // Pin the webhook's start position in each topic now, regardless of when a worker starts reading.
@@ -119,7 +122,7 @@ export class WebhookDesk {
     const { tables, clock } = this.#parts;
     await this.#find(webhookId);
     if ((eventId === '') === sinceMs <= 0)
-      throw new ParleyError('BAD_FIELD', 'name either an event or a time', { field: 'eventId' });
+      throw new ParleyError('BAD_FIELD', 'specify either an event or a time', { field: 'eventId' });
     const which = eventId === '' ? { sinceMs } : { eventId };
     const count = await tables.replay(webhookId, which, clock.nowMs());
     if (count === 0 && eventId !== '')
@@ -137,8 +140,12 @@ export class WebhookDesk {
     parseId('whk', webhookId, 'webhookId');
     const found = (await this.#webhooks()).find(({ id }) => id === webhookId);
     if (found !== undefined) return found;
-    throw new ParleyError('BAD_FIELD', 'there is no webhook with this id: "webhook list" has all', {
-      field: 'webhookId',
-    });
+    throw new ParleyError(
+      'BAD_FIELD',
+      'there is no webhook with this id: run "webhook list" to see webhooks',
+      {
+        field: 'webhookId',
+      },
+    );
   }
 }

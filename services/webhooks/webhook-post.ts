@@ -50,7 +50,7 @@ export class WebhookPost {
       return {
         isTaken,
         isGone: status === GONE,
-        text: isMoved ? `${status}, which is not followed` : String(status),
+        text: isMoved ? `${status} (redirects are not followed)` : String(status),
         retryAfterMs: isTaken ? 0 : retryAfterOf(headers['retry-after'] ?? ''),
         ...took(),
       };

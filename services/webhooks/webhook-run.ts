@@ -40,7 +40,7 @@ export class WebhookRun {
     this.#parts = parts;
     this.#webhook = webhook;
     this.#turns = new Turns({
-      ...{ name: 'a webhook', fields: { webhook: webhook.id }, timers, log },
+      ...{ name: 'webhook delivery', fields: { webhook: webhook.id }, timers, log },
       max: webhook.topics.length + 1,
     });
   }

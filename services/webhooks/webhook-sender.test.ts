@@ -109,7 +109,7 @@ describe('sending to a webhook', () => {
     await sending.pass(23 * HOUR_MS, 10_000);
     assert.equal(sending.ledger.pauseReason, '');
     await sending.pass(6 * HOUR_MS, 10_000);
-    assert.match(sending.ledger.pauseReason, /nothing for a day.*ECONNREFUSED/);
+    assert.match(sending.ledger.pauseReason, /failed for a day.*ECONNREFUSED/);
     assert.equal(sending.ledger.waiting.size, 2);
   });
 

@@ -105,11 +105,10 @@ export class WebhookSender {
   }
 
   #reasonToPause(tried: readonly Tried[]): string | undefined {
-    if (tried.some(({ answer }) => answer.isGone))
-      return 'it answered 410: it wants no more events';
+    if (tried.some(({ answer }) => answer.isGone)) return 'the endpoint returned 410 Gone';
     if (isAnyTaken(tried) || this.#failingSinceMs === undefined) return undefined;
     if (this.#parts.clock.nowMs() - this.#failingSinceMs < PAUSED_AFTER_MS) return undefined;
-    return `it took nothing for a day, and answered: ${tried.at(-1)?.answer.text}`;
+    return `deliveries failed for a day; last response: ${tried.at(-1)?.answer.text}`;
   }
 
   async #pause({ id, url }: KeyedWebhook, reason: string): Promise<void> {

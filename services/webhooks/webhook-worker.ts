@@ -48,7 +48,7 @@ export class WebhookWorker implements Metered {
   constructor(parts: WorkerParts) {
     const { timers, log } = parts;
     this.#parts = parts;
-    this.#turns = new Turns({ name: 'sending to webhooks', max: 1, timers, log });
+    this.#turns = new Turns({ name: 'sending webhook events', max: 1, timers, log });
   }
 
   start(): void {

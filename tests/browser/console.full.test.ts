@@ -142,7 +142,7 @@ describe('the operator console', () => {
     await page.getByText('3 MB of 21 GB used (default quota)').waitFor();
     await page.getByLabel('Custom quota').fill('5');
     await press('Save');
-    await page.getByText('a quota is a size with its unit').waitFor();
+    await page.getByText('a quota must be a size with a unit').waitFor();
     await page.getByLabel('Custom quota').fill('5 mb');
     await press('Save');
     await page.getByText('3 MB of 5 MB used (custom quota)').waitFor();

@@ -100,10 +100,10 @@ END`);
   it('keeps the data and the key on remove and purge, and says so', async () => {
     const files = 'find /var/lib/parley -type f | sort | xargs cksum | cksum';
     const kept = await machine.sh(files);
-    assert.match(await machine.sh('dpkg --remove parley'), /stay in \/var\/lib\/parley/);
+    assert.match(await machine.sh('dpkg --remove parley'), /in \/var\/lib\/parley .* were kept/);
     assert.deepEqual(asked(), ['stop new']);
     assert.ok(existsSync(machine.path(SETTINGS)));
-    assert.match(await machine.sh('dpkg --purge parley'), /stay in \/var\/lib\/parley/);
+    assert.match(await machine.sh('dpkg --purge parley'), /in \/var\/lib\/parley .* were kept/);
     for (const gone of ['/etc/parley', '/usr/lib/parley', '/usr/bin/parley'])
       assert.ok(!existsSync(machine.path(gone)), gone);
     assert.equal(await machine.sh(files), kept);

@@ -87,7 +87,7 @@ export class Example {
       }
     };
     const anaId = await runUntil('ana', /(?<=signed in as )usr_\w+(?=\s)/);
-    await runUntil('bob', /sent as number 1/, anaId);
+    await runUntil('bob', /sent with sequence 1/, anaId);
   }
 
   /** Checks that the example signs in, sends, and then receives every message exactly once and in order. */
@@ -104,7 +104,7 @@ export class Example {
     child.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
     const exited = once(child, 'exit');
     try {
-      const hasSent = (): boolean => /^sent as number 1\r?$/m.test(out);
+      const hasSent = (): boolean => /^sent with sequence 1\r?$/m.test(out);
       await waitFor(hasSent, 'its message', { timeoutMs: START_MS_MAX }).catch((error: unknown) => {
         throw new Error(`${out}\n${said}`, { cause: error });
       });

@@ -92,7 +92,7 @@ describe('the accounts database behind common setups', () => {
       [direct('owned'), /^ok$/],
       [direct('owned', 'app:wrong'), /password authentication failed/],
       [direct('missing'), /database does not exist/],
-      [direct('owned').replace('disable', 'require'), /offers no TLS/],
+      [direct('owned').replace('disable', 'require'), /does not support TLS/],
       [readOnly, /read-only/],
       [`postgres://app@127.0.0.1:${await freePort()}/owned`, /connection was refused/],
       [pooled('missing'), /no such database/],

@@ -52,11 +52,11 @@ describe('backups in an S3 store', () => {
   it('report problems with instructions for fixing them', async () => {
     const said = async (place: string): Promise<string> =>
       (await kit.run(['backup', 'to', place])).said;
-    assert.match(await said(to.replace('/files/', '/none/')), /NoSuchBucket\): make the bucket/);
+    assert.match(await said(to.replace('/files/', '/none/')), /NoSuchBucket\): create the bucket/);
     assert.match(
       await said(to.replace('-secret@', '-wrong@')),
-      /secret does not belong to the key/,
+      /secret does not match the access key/,
     );
-    assert.match(await said(to.replace('parley-test:', 'other:')), /does not know that key/);
+    assert.match(await said(to.replace('parley-test:', 'other:')), /unknown access key/);
   });
 });

@@ -169,7 +169,7 @@ describe('the accounts service and the admin commands', () => {
     assert.equal(parley('--help').status, 0);
     const refused = parley('token', 'create', '--scope', 'root', '--name', 'x');
     assert.equal(refused.status, 1);
-    assert.match(refused.said, /a scope is one of chat,.*BAD_FIELD/);
+    assert.match(refused.said, /scope must be one of chat,.*BAD_FIELD/);
     assert.equal(parley('token', 'revoke', '0190aaaa-0000-7000-8000-000000000000').status, 1);
     assert.equal(refused.out, '');
   });

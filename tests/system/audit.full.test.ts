@@ -98,7 +98,7 @@ describe('the audit log', () => {
     'all taken away': ['delete from audit_log', /newest entries are missing/],
     'the end set back': [
       "delete from audit_log where act = 'c'; update audit_head set ends = (select hash from audit_log where act = 'b')",
-      /begins and ends was changed/,
+      /first and last entries was changed/,
     ],
   } as const;
   for (const [what, [change, expected]] of Object.entries(CHANGES))

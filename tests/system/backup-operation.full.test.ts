@@ -41,10 +41,7 @@ describe('operating backups', () => {
     const [part = ''] = largestPart(kit.place);
     const bytes = readFileSync(part);
     writeFileSync(part, Buffer.alloc(bytes.length));
-    assert.match(
-      await refusal(),
-      /parts\/.*, a part of (store-0|media)\/.*, is not what was stored/,
-    );
+    assert.match(await refusal(), /parts\/.*, a part of (store-0|media)\/.*, is corrupt/);
     rmSync(part);
     assert.match(await refusal(), /a part of (store-0|media)\/.*, is missing/);
     writeFileSync(part, bytes);

@@ -136,7 +136,7 @@ describe('bots', () => {
     for (const stream of [bot.stdout, bot.stderr])
       stream.on('data', (bytes: Buffer) => (said += bytes.toString()));
     try {
-      await waitFor(() => said.includes('coin is there'), 'the bot');
+      await waitFor(() => said.includes('coin is connected'), 'the bot');
       const at = await groupWith(userId);
       await say(at, '/flip @coin');
       await waitFor(async () => (await textsIn(at)).has('Heads or tails?'), 'its question');

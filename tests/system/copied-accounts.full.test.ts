@@ -78,7 +78,7 @@ describe('accounts copied to another PostgreSQL', () => {
     ]);
     assert.match(
       copy({ PARLEY_POSTGRES_URL: url })[1],
-      /holds accounts already; nothing was copied/,
+      /already contains accounts; nothing was copied/,
     );
 
     await server.start({ PARLEY_POSTGRES_URL: url });

@@ -270,7 +270,7 @@ describe('encrypted conversations', () => {
     await group.members.load();
     assert.ok(group.members.get().items.some((member) => member.userId === userId));
     await waitFor(() => eve.client.people.get(userId).get()?.kind === 'bot', 'it is a bot');
-    await assert.rejects(group.bots.run(userId, '/secret'), /the server would read this/);
+    await assert.rejects(group.bots.run(userId, '/secret'), /this cannot be encrypted/);
     const run = { userId, text: '/secret', requestId: crypto.randomUUID() };
     const line = `POST /v1/conversations/${id}:run`;
     assert.equal(await refusal(eveAsks, line, run), '400 ENCRYPTION_MISMATCH');

@@ -26,7 +26,7 @@ describe('the examples in the documentation', () => {
     assert.match(stdout, /durable \{[^}]*sequence: 1/);
     assert.match(stdout, /bob sees Hello Bob/);
     assert.ok(!stdout.includes('undefined'), stdout);
-    assert.match(stdout, /tick DELIVERED/);
+    assert.match(stdout, /message status DELIVERED/);
   });
 
   it('the README starts a conversation with curl, over HTTP/1.1 and HTTP/2', async () => {
@@ -79,7 +79,7 @@ describe('the examples in the documentation', () => {
       await waitFor(() => said().includes('flo is usr_'), 'flo');
       const to = `direct:${/usr_\w+/.exec(said())?.[0] ?? ''}`;
       const [gus, saidByGus] = follow([example, 'gus', to, address]);
-      await waitFor(() => saidByGus().includes('sent as number 1'), 'the commit').finally(() =>
+      await waitFor(() => saidByGus().includes('sent with sequence 1'), 'the commit').finally(() =>
         gus.kill(),
       );
       await waitFor(() => said().includes('new: Hello from gus'), 'the message');

@@ -70,7 +70,7 @@ describe('identity nodes on PostgreSQL', () => {
       await fixture.bench.sql(other, "update parley_migrations set checksum = 'x'");
       assert.match(
         (await refusal(fixture.bench.node(other))).message,
-        /another version of migration 1/,
+        /a different version of migration 1/,
       );
     });
 
@@ -95,7 +95,7 @@ describe('identity nodes on PostgreSQL', () => {
           await session.run('select pg_advisory_lock($1)', [MIGRATION_LOCK]);
           return refusal(migrate(starting, MIGRATIONS, 100));
         });
-        assert.match(held.message, /for 0\.1 s somebody else .*pg_terminate_backend/);
+        assert.match(held.message, /timed out after 0\.1 s .*pg_terminate_backend/);
         await holder.session((session) => session.run('select pg_advisory_unlock_all()'));
         assert.equal((await migrate(starting, MIGRATIONS, 100)).length, MIGRATIONS.length);
         assert.deepEqual(await migrate(starting, MIGRATIONS, 100), []);

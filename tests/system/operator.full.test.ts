@@ -204,7 +204,7 @@ describe('operator commands', () => {
     assert.match((await parley(['report', 'list', '--all'])).out, / closed +troll /);
     const again = await parley(['report', 'show', reportId]);
     assert.match(again.out, / read by .*\n.* closed by .*: warned him\n.* read by /);
-    assert.match((await parley(['report', 'show', 'rpt_x'])).said, /no id of a report/);
+    assert.match((await parley(['report', 'show', 'rpt_x'])).said, /invalid report id/);
   });
 
   it('an account is created for a user, and the audit log records only its id', async () => {

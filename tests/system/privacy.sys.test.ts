@@ -188,7 +188,7 @@ describe('privacy', () => {
     assert.equal(roles.length, 2);
 
     await waitFor(
-      async () => (await parley('user', 'erased', ana.userId)).out.includes('tables written anew'),
+      async () => (await parley('user', 'erased', ana.userId)).out.includes('tables rewritten'),
       'traces go',
     );
     for (const bytes of traces) assert.deepEqual(filesWith(bytes), []);

@@ -165,6 +165,6 @@ describe('names in PostgreSQL', () => {
     const target = await fixture.bench.newDatabase();
     await fixture.bench.node(target);
     const foreign = fixture.bench.node(target, {}, new Uint8Array(32).fill(8));
-    assert.match((await refusal(foreign)).message, /another key file/);
+    assert.match((await refusal(foreign)).message, /a different key file/);
   });
 });

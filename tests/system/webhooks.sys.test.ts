@@ -65,7 +65,7 @@ describe('webhooks', function () {
     receiver = spawn(process.execPath, args, { cwd: ROOT });
     for (const stream of [receiver.stdout, receiver.stderr])
       stream?.on('data', (bytes: Buffer) => (received += bytes.toString()));
-    await waitFor(() => received.includes('waiting at'), 'the receiver');
+    await waitFor(() => received.includes('listening at'), 'the receiver');
   }
 
   async function stopReceiver(): Promise<void> {
@@ -77,7 +77,7 @@ describe('webhooks', function () {
   it('can be registered by an operator, and the manual’s example receiver accepts a signed test event', async () => {
     const url = `http://127.0.0.1:${port}/events`;
     const wrong = await parley('add', url, '--topic', 'weather');
-    assert.match(wrong.said, /weather is of no use: topics are .*notification-events/);
+    assert.match(wrong.said, /invalid topic \(weather\): valid topics are .*notification-events/);
     const added = await parley('add', url, '--topic', 'notification-events');
     secret = added.out.trim();
     webhook = /whk_\w{26}/.exec(added.said)?.[0] ?? '';

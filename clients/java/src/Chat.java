@@ -19,7 +19,7 @@ public class Chat {
       var send = SendRequest.newBuilder().setTo(args[3]);
       send.getBodyBuilder().getMessageBuilder().getTextBuilder().setBody(args[4]);
       var messages = MessagesServiceGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(signed));
-      System.out.println("sent as number " + messages.send(send.build()).getSequence());
+      System.out.println("sent with sequence " + messages.send(send.build()).getSequence());
     }
     var resume = Resume.newBuilder();
     var read = new HashMap<String, ConversationCursor>();

@@ -17,7 +17,7 @@ suspend fun main(args: Array<String>) {
         val signed = Metadata()
         signed.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer ${tokens.accessToken}")
         val send = SendRequest.newBuilder().setTo(args[3]).apply { bodyBuilder.messageBuilder.textBuilder.body = args[4] }
-        println("sent as number ${MessagesServiceGrpcKt.MessagesServiceCoroutineStub(channel).send(send.build(), signed).sequence}")
+        println("sent with sequence ${MessagesServiceGrpcKt.MessagesServiceCoroutineStub(channel).send(send.build(), signed).sequence}")
     }
     val (resume, read) = Pair(Resume.newBuilder(), mutableMapOf<String, ConversationCursor>())
     while (true) { // Each turn is one connection. It goes on where the last one ended.

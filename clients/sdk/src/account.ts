@@ -36,7 +36,7 @@ export class Account {
   async credential(why: CredentialWhy, url?: string): Promise<Credential> {
     const credential = await this.#options.credential(why, url);
     if (credential.userId !== this.userId)
-      throw new ClientError('SENDER_MISMATCH', 'this is another account');
+      throw new ClientError('SENDER_MISMATCH', 'credential is for another account');
     if (credential.deviceId !== undefined) this.#deviceId = credential.deviceId;
     return credential;
   }

@@ -182,7 +182,7 @@ describe('auth', () => {
   it('reports a URL without a scheme as the cause', async () => {
     const fails = (async () => Promise.reject(new TypeError('fetch failed'))) as typeof fetch;
     const auth = createAuth({ url: '127.0.0.1:8080', fetch: fails });
-    await assert.rejects(auth.logIn({ username: 'ana', password: 'x' }), /begins with http:/);
+    await assert.rejects(auth.logIn({ username: 'ana', password: 'x' }), /must start with http:/);
   });
 
   it('treats a store that returns null as having no session', async () => {

@@ -291,7 +291,7 @@ export class Engine implements ViewContext {
 
   createGroup(group: Parameters<GroupMaker['create']>[0]): LiveConversation {
     this.#mustBeStarted();
-    if (!this.mayWrite()) throw new ClientError('REPLACED', 'another owner has taken over');
+    if (!this.mayWrite()) throw new ClientError('REPLACED', 'another client instance took over');
     return this.conversation(this.groups.create(group));
   }
 

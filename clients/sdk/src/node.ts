@@ -21,7 +21,7 @@ async function loaded(): Promise<{ readonly WebSocket: SocketConstructor }> {
     const isMissing = cause instanceof Error && 'code' in cause && cause.code === MISSING;
     if (!isMissing) throw cause;
     const text =
-      'this Node has no WebSocket of its own: run `npm install ws`, or use Node 22 or newer';
+      'this Node version has no built-in WebSocket: run `npm install ws`, or use Node 22 or newer';
     throw new ClientError('FEATURE_DISABLED', text, { cause });
   }
 }

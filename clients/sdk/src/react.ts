@@ -38,7 +38,7 @@ export const ClientProvider: Provider<Client | undefined> = ClientContext.Provid
 
 export function useClient(): Client {
   const client = useContext(ClientContext);
-  if (client === undefined) throw new TypeError('no ClientProvider stands above this component');
+  if (client === undefined) throw new TypeError('this component must be inside a ClientProvider');
   return client;
 }
 

@@ -103,8 +103,8 @@ export class DirectoryPlace implements BackupPlace {
     const code = codeOf(cause) ?? String(cause);
     const advice =
       code === 'ENOSPC' || code === 'EDQUOT'
-        ? 'there is no space left: free some, or name another place'
-        : `${code}: see that it is mounted and belongs to the server’s account`;
+        ? 'no space left: free up space, or choose another destination'
+        : `${code}: check that it is mounted and owned by the server’s user`;
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
       `the ${this.#kept} in ${this.label} cannot be ${what} (${advice})`,

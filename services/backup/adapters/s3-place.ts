@@ -109,7 +109,8 @@ export class S3Place implements BackupPlace {
   #refused(what: string, cause: unknown): ParleyError {
     const name = cause instanceof Error ? cause.name : String(cause);
     const code = codeOf(cause) ?? name;
-    const advice = ADVICE[name] ?? 'see that the store runs and that its address is right';
+    const advice =
+      ADVICE[name] ?? 'check that the object store is running and that its URL is correct';
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
       `the ${this.#kept} in ${this.label} cannot be ${what} (${code}): ${advice}`,
@@ -120,8 +121,8 @@ export class S3Place implements BackupPlace {
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
-  NoSuchBucket: 'make the bucket first',
-  AccessDenied: 'the key may not do that there: it needs to list, read, write and delete',
-  InvalidAccessKeyId: 'the store does not know that key',
-  SignatureDoesNotMatch: 'the secret does not belong to the key',
+  NoSuchBucket: 'create the bucket first',
+  AccessDenied: 'access denied: the key needs list, read, write and delete permissions',
+  InvalidAccessKeyId: 'unknown access key',
+  SignatureDoesNotMatch: 'the secret does not match the access key',
 };

@@ -136,7 +136,7 @@ async function makeTables(
   if (wanted.length < migrations.length)
     throw new ParleyError(
       'BAD_FIELD',
-      'the backup was made by a newer version of Parley: restore it with that one',
+      'the backup was created by a newer version of Parley: restore it with that version',
     );
   await migrate(database, wanted, undefined, schema);
 }

@@ -124,7 +124,7 @@ export class ArgonPasswords implements Passwords {
     thread.running?.reject(
       new ParleyError(
         'OVERLOADED',
-        'the password thread ended',
+        'the password hashing thread exited',
         {},
         { cause, retryAfterMs: 1_000 },
       ),
@@ -141,7 +141,7 @@ export class ArgonPasswords implements Passwords {
 
   #overloaded(): ParleyError {
     const retryAfterMs = Math.ceil((this.#queue.size * JOB_MS) / this.#options.threads);
-    return new ParleyError('OVERLOADED', 'too many sign-ins at once', {}, { retryAfterMs });
+    return new ParleyError('OVERLOADED', 'too many concurrent sign-ins', {}, { retryAfterMs });
   }
 }
 

@@ -24,7 +24,7 @@ async function copyAll(source: DatabaseSession, target: DatabaseSession): Promis
   if (taken.length > 0)
     throw new ParleyError(
       'BAD_FIELD',
-      'the database that PARLEY_POSTGRES_URL names holds accounts already; nothing was copied',
+      'the database at PARLEY_POSTGRES_URL already contains accounts; nothing was copied',
     );
   let users = 0;
   for (const table of await tablesOf(source, { schema: '', migrations: MIGRATIONS })) {

@@ -87,7 +87,8 @@ export class OpenIdProvider implements Provider {
         idTokenExpected: true,
       });
       const claims = tokens.claims();
-      if (claims === undefined) throw new ParleyError('NOT_ADMITTED', 'the provider names nobody');
+      if (claims === undefined)
+        throw new ParleyError('NOT_ADMITTED', 'the identity provider returned no ID token');
       const more =
         configuration.serverMetadata().userinfo_endpoint === undefined
           ? {}
@@ -145,7 +146,7 @@ export class OpenIdProvider implements Provider {
     if (thrown instanceof client.AuthorizationResponseError)
       return new ParleyError(
         'NOT_ADMITTED',
-        `the provider let nobody in: ${thrown.error}`,
+        `the identity provider denied the sign-in: ${thrown.error}`,
         { provider: thrown.error },
         { cause: thrown },
       );
@@ -153,10 +154,10 @@ export class OpenIdProvider implements Provider {
     if (thrown instanceof client.ResponseBodyError && BAD_CODE.has(thrown.error))
       return this.#noAnswer(cause);
     this.#failed = { step, cause, timeMs: this.#clock.nowMs() };
-    this.#log.warn('the provider of sign-ins (PARLEY_OIDC_ISSUER) cannot be used', { cause, fix });
+    this.#log.warn('cannot use the identity provider (PARLEY_OIDC_ISSUER)', { cause, fix });
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
-      'the provider of sign-ins cannot be used at the moment',
+      'the identity provider is temporarily unavailable',
       {},
       { cause: toParleyError(thrown), retryAfterMs: 5_000 },
     );
@@ -164,12 +165,12 @@ export class OpenIdProvider implements Provider {
 
   /** Anyone can send arbitrary callback parameters, so this does not count as a provider failure. */
   #noAnswer(cause: string): ParleyError {
-    this.#log.info('somebody came back from the provider of sign-ins without a good answer', {
+    this.#log.info('a sign-in returned from the identity provider with an invalid response', {
       cause,
     });
     return new ParleyError(
       'STEP_EXPIRED',
-      'the provider’s answer is over, or belongs to another sign-in: begin anew',
+      'the identity provider’s response has expired or belongs to another sign-in: start again',
     );
   }
 }
@@ -184,12 +185,14 @@ function flawOf(
   server: client.ServerMetadata,
 ): string | undefined {
   const names = [...answer.keys()];
-  if (new Set(names).size < names.length) return 'a parameter is there twice';
-  if (OTHER_FLOWS.some((name) => answer.has(name))) return 'it is of another flow';
-  if (answer.get('state') !== state) return 'its state is not that of this sign-in';
+  if (new Set(names).size < names.length) return 'a parameter is duplicated';
+  if (OTHER_FLOWS.some((name) => answer.has(name))) return 'the response belongs to another flow';
+  if (answer.get('state') !== state) return 'the state does not match this sign-in';
   const isNamed = answer.has('iss') || server.authorization_response_iss_parameter_supported;
-  if (isNamed && answer.get('iss') !== server.issuer) return 'it does not name the issuer';
-  return answer.get('error') || CODE.test(answer.get('code') ?? '') ? undefined : 'it has no code';
+  if (isNamed && answer.get('iss') !== server.issuer) return 'the issuer is missing or incorrect';
+  return answer.get('error') || CODE.test(answer.get('code') ?? '')
+    ? undefined
+    : 'the code is missing';
 }
 
 /**

@@ -218,8 +218,8 @@ export class PgErasures implements ErasureStore {
       const large = await rewrite(session, this.#migrations);
       const what =
         large.length === 0
-          ? 'tables written anew'
-          : `tables written anew, but for ${large.join(', ')}: "vacuum full" takes old rows out of them`;
+          ? 'tables rewritten'
+          : `tables rewritten, except ${large.join(', ')}: run "vacuum full" on them to remove old rows`;
       await session.run(
         `update erasures set stage = 'done', due_at = null, parts = parts || $2::jsonb
           where user_id = any($1::uuid[])`,

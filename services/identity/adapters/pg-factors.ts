@@ -136,7 +136,7 @@ export class PgFactors implements FactorStore {
     if (typeof opened !== 'object' || opened === null)
       throw new ParleyError(
         'CORRUPT_ENTRY',
-        'a second factor in the accounts’ database is damaged',
+        'a two-factor credential in the accounts database is corrupt',
       );
     return {
       // Only insertFactor can have encrypted this value.

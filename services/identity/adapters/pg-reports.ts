@@ -146,7 +146,11 @@ export class PgReports implements ReportStore {
 /** Operators type these ids by hand. */
 function uuidIn(reportId: string): string {
   if (decodeId('rpt', reportId) !== undefined) return uuidOf('rpt', reportId);
-  throw new ParleyError('BAD_ID', 'that is no id of a report (rpt_…); "report list" shows them', {
-    field: 'reportId',
-  });
+  throw new ParleyError(
+    'BAD_ID',
+    'invalid report id (expected rpt_…); run "report list" to see reports',
+    {
+      field: 'reportId',
+    },
+  );
 }

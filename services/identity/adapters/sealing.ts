@@ -64,7 +64,7 @@ export class Sealing {
     } catch (cause) {
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        "names in the accounts' database were sealed with another key file: put the right one at PARLEY_KEY_FILE",
+        'names in the accounts database were encrypted with a different key file: put the correct file at PARLEY_KEY_FILE',
         {},
         { cause },
       );

@@ -135,7 +135,7 @@ export class SmtpMailer implements Mailer {
     this.#log.warn('cannot send email (PARLEY_SMTP_URL)', { ...this.#diagnose(cause) });
     return new ParleyError(
       'BACKEND_UNAVAILABLE',
-      'no mail can be sent at the moment',
+      'email cannot be sent right now',
       {},
       { cause, retryAfterMs: 30_000 },
     );

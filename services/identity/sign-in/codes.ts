@@ -20,5 +20,7 @@ export function digitsIn(text: string): string {
 }
 
 export function wrongCode(): ParleyError {
-  return new ParleyError('CODE_WRONG', 'this code is wrong, or was used before', { field: 'code' });
+  return new ParleyError('CODE_WRONG', 'this code is incorrect or has already been used', {
+    field: 'code',
+  });
 }

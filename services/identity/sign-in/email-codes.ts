@@ -35,7 +35,7 @@ export class EmailCodes {
 
   constructor(parts: EmailCodesParts) {
     this.#parts = parts;
-    const rule = { windowMs: HOUR_MS, what: 'mails in an hour' };
+    const rule = { windowMs: HOUR_MS, what: 'emails in one hour' };
     this.#to = new Tally(parts.clock, { ...rule, max: TO_ONE_MAX });
     this.#by = new Tally(parts.clock, { ...rule, max: BY_ONE_MAX });
   }
@@ -57,7 +57,9 @@ export class EmailCodes {
   async deliver(email: Email, by: string): Promise<void> {
     const { mailer } = this.#parts;
     if (mailer === undefined)
-      throw new ParleyError('FEATURE_DISABLED', 'this server sends no mails', { feature: 'email' });
+      throw new ParleyError('FEATURE_DISABLED', 'this server is not configured to send email', {
+        feature: 'email',
+      });
     this.#by.take(by);
     this.#to.take(foldedEmail(email.to));
     await mailer.send(email);

@@ -19,82 +19,38 @@ interface Texts {
 const en: Texts = {
   code: (code, host) => ({
     subject: `${code} is your code for ${host}`,
-    text: `Your code for ${host}:
-
-    ${code}
-
-Type it where you were asked for it, within 15 minutes. Give it to nobody.
-If you did not ask for it, ignore this mail.
-`,
+    text: `Your verification code for ${host}:\n\n    ${code}\n\nThe code expires in 15 minutes. Do not share it with anyone.\nIf you did not request it, you can ignore this email.\n`,
   }),
   reset: (links, host) => ({
-    subject: `A new password for ${host}`,
-    text: `Choose a new password for ${host}:
-
-${links.map(({ username, url }) => `${username}\n    ${url}`).join('\n\n')}
-
-The link is good once, for an hour. All your devices are signed out by it.
-If someone else knew your password, also check your second factors in the settings.
-If you did not ask for it, ignore this mail: your password stays as it is.
-`,
+    subject: `Reset your password for ${host}`,
+    text: `Choose a new password for ${host}:\n\n${links.map(({ username, url }) => `${username}\n    ${url}`).join('\n\n')}\n\nThe link works once and expires in one hour. Resetting your password signs out all your devices.\nIf someone else knew your password, also check your two-factor authentication settings.\nIf you did not request this, you can ignore this email. Your password will not change.\n`,
   }),
   changed: (username, host) => ({
-    subject: `This address was taken off your account at ${host}`,
-    text: `The account ${username} at ${host} does not use this address any more.
-
-If that was not you, change your password and sign out all other devices in the settings,
-or ask whoever runs the server.
-`,
+    subject: `This email address was removed from your account at ${host}`,
+    text: `The account ${username} at ${host} no longer uses this email address.\n\nIf you did not make this change, change your password and sign out all other devices in Settings,\nor contact your admin.\n`,
   }),
   invitation: (url, host) => ({
     subject: `You are invited to ${host}`,
-    text: `You can take part in the chats at ${host}. Make an account here:
-
-    ${url}
-
-The link is good for one account.
-`,
+    text: `You have been invited to chat at ${host}. Create your account here:\n\n    ${url}\n\nThe link can be used to create one account.\n`,
   }),
 };
 
 const de: Texts = {
   code: (code, host) => ({
     subject: `${code} ist dein Code für ${host}`,
-    text: `Dein Code für ${host}:
-
-    ${code}
-
-Gib ihn innerhalb von 15 Minuten dort ein, wo du danach gefragt wurdest. Verrate ihn niemandem.
-Wenn du ihn nicht angefordert hast, ignoriere diese Mail.
-`,
+    text: `Dein Bestätigungscode für ${host}:\n\n    ${code}\n\nDer Code ist 15 Minuten gültig. Gib ihn nicht weiter.\nWenn du ihn nicht angefordert hast, kannst du diese E-Mail ignorieren.\n`,
   }),
   reset: (links, host) => ({
-    subject: `Ein neues Passwort für ${host}`,
-    text: `Wähle ein neues Passwort für ${host}:
-
-${links.map(({ username, url }) => `${username}\n    ${url}`).join('\n\n')}
-
-Der Link gilt einmal, eine Stunde lang. Er meldet alle deine Geräte ab.
-Wenn jemand anderes dein Passwort kannte, prüfe in den Einstellungen auch deine zweiten Faktoren.
-Wenn du ihn nicht angefordert hast, ignoriere diese Mail: Dein Passwort bleibt, wie es ist.
-`,
+    subject: `Passwort für ${host} zurücksetzen`,
+    text: `Wähle ein neues Passwort für ${host}:\n\n${links.map(({ username, url }) => `${username}\n    ${url}`).join('\n\n')}\n\nDer Link ist eine Stunde gültig und funktioniert einmal. Beim Zurücksetzen werden alle deine Geräte abgemeldet.\nWenn jemand anderes dein Passwort kannte, prüfe in den Einstellungen auch die Zwei-Faktor-Authentifizierung.\nWenn du das nicht angefordert hast, kannst du diese E-Mail ignorieren. Dein Passwort bleibt unverändert.\n`,
   }),
   changed: (username, host) => ({
-    subject: `Diese Adresse gehört nicht mehr zu deinem Konto bei ${host}`,
-    text: `Das Konto ${username} bei ${host} benutzt diese Adresse nicht mehr.
-
-Wenn du das nicht warst, ändere dein Passwort und melde in den Einstellungen alle anderen Geräte ab,
-oder frage, wer den Server betreibt.
-`,
+    subject: `Diese E-Mail-Adresse wurde aus deinem Konto bei ${host} entfernt`,
+    text: `Das Konto ${username} bei ${host} verwendet diese E-Mail-Adresse nicht mehr.\n\nWenn du das nicht warst, ändere dein Passwort und melde in den Einstellungen alle anderen Geräte ab,\noder wende dich an deinen Admin.\n`,
   }),
   invitation: (url, host) => ({
     subject: `Einladung zu ${host}`,
-    text: `Du kannst bei ${host} mitreden. Lege hier ein Konto an:
-
-    ${url}
-
-Der Link gilt für ein Konto.
-`,
+    text: `Du wurdest zum Chat bei ${host} eingeladen. Erstelle hier dein Konto:\n\n    ${url}\n\nDer Link gilt für ein Konto.\n`,
   }),
 };
 
@@ -106,7 +62,7 @@ export function textsIn(language: string): Texts {
 /** Written in both languages, because the request does not specify a language and may not come from the account's owner. */
 export function factorAddedText(username: string, host: string): Text {
   return {
-    subject: `A second factor was added to your account at ${host}`,
+    subject: `A two-factor method was added to your account at ${host}`,
     text: `A passkey or an authenticator app was added to the account ${username} at ${host}.
 If that was not you, change your password and remove it in the settings, or contact your admin.
 

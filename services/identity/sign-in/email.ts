@@ -22,7 +22,7 @@ const ADDRESS_MAX = 254;
 export function checkEmail(text: unknown): string {
   const address = typeof text === 'string' ? text.trim().replace(/^mailto:/i, '') : '';
   if (isEmail(address)) return address;
-  throw new ParleyError('BAD_FIELD', 'this is no e-mail address', { field: 'email' });
+  throw new ParleyError('BAD_FIELD', 'invalid email address', { field: 'email' });
 }
 
 export function isEmail(text: string): boolean {

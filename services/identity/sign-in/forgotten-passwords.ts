@@ -51,7 +51,7 @@ export class ForgottenPasswords {
 
   ask(request: ForgottenRequest, origin: Origin): void {
     this.#parts.accounts.mustTakePasswords();
-    this.#parts.background('sending a link for a new password', () => this.#send(request, origin));
+    this.#parts.background('sending a password reset link', () => this.#send(request, origin));
   }
 
   /** Revokes all sessions. Reusing the link fails with STEP_EXPIRED. */
@@ -65,7 +65,10 @@ export class ForgottenPasswords {
     const email = (await store.findEmail(step.userId)) ?? '';
     // The address may have been changed because someone else has access to the old mailbox.
     if (email !== step.email)
-      throw new ParleyError('STEP_EXPIRED', 'the address was changed since: ask for a new link');
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'the email address has changed since this link was sent: request a new link',
+      );
     const row = await accounts.resetPassword(step, passwordHash);
     acts.resetPassword(row.userId, origin);
     return accounts.signInWithPassword(row, request.device);

@@ -29,7 +29,7 @@ export class Newcomers {
   constructor(parts: NewcomersParts) {
     this.#parts = parts;
     const { clock, rules } = parts;
-    const what = 'new accounts from this address';
+    const what = 'sign-ups from this address';
     this.#perAddress = new Tally(clock, { max: rules.signupsPerHour, windowMs: HOUR_MS, what });
   }
 
@@ -54,7 +54,7 @@ export class Newcomers {
     );
     throw new ParleyError(
       'EMAIL_CODE_REQUIRED',
-      'a code was sent to this address: the account is made when it comes back',
+      'a verification code was sent to this address: submit it to create the account',
       { ticket, email },
     );
   }
@@ -72,7 +72,7 @@ export class Newcomers {
 
 export function wrongDomain(domains: readonly string[]): ParleyError {
   const named = domains.join(' or ');
-  return new ParleyError('NOT_ADMITTED', `new accounts need an e-mail address of ${named}`, {
+  return new ParleyError('NOT_ADMITTED', `sign-up requires an email address at ${named}`, {
     field: 'email',
     domains: domains.join(' '),
   });

@@ -66,7 +66,7 @@ export class OwnEmail {
     await store.setEmail(userId, email);
     if (before === undefined || before === email) return;
     const { username } = await accounts.account(userId);
-    background('telling an address that it is not used any more', () =>
+    background('notifying a removed email address', () =>
       codes.deliver({ to: before, ...textsIn(language).changed(username, host) }, userId),
     );
   }

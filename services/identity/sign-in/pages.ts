@@ -16,14 +16,14 @@ const OWN_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 export function pageOf(returnUrl: string, { publicUrl, allowedOrigins }: Pages): string {
   const url = URL.canParse(returnUrl) ? new URL(returnUrl) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
-    throw badPage('returnUrl is not the address of a page');
+    throw badPage('returnUrl is not a valid page URL');
   const origins = [...(publicUrl === '' ? [] : [publicUrl]), ...allowedOrigins];
   const isAllowed = origins.some((each) => new URL(each).origin === url.origin);
   if (!isAllowed && !OWN_MACHINE.test(url.hostname))
     throw badPage(
       publicUrl === ''
-        ? `people cannot come back to ${url.origin}: set PARLEY_PUBLIC_URL to where they reach this server`
-        : `${url.origin} is not the page of this server (PARLEY_PUBLIC_URL), and not in PARLEY_ALLOWED_ORIGINS`,
+        ? `cannot redirect users back to ${url.origin}: set PARLEY_PUBLIC_URL to the URL where they reach this server`
+        : `${url.origin} is neither this server’s origin (PARLEY_PUBLIC_URL) nor listed in PARLEY_ALLOWED_ORIGINS`,
     );
   url.search = '';
   url.hash = '';

@@ -166,7 +166,7 @@ function readAnswer<T extends Answer>(text: string): T {
   } catch {
     // Falls through to the error below.
   }
-  throw new ParleyError('BAD_FIELD', 'this is no answer of a passkey', { field: 'passkey' });
+  throw new ParleyError('BAD_FIELD', 'malformed passkey response', { field: 'passkey' });
 }
 
 function originIn(clientData: string): string {
@@ -188,7 +188,7 @@ async function judged<T>(work: () => Promise<T>): Promise<T> {
   } catch (cause) {
     throw new ParleyError(
       'CODE_WRONG',
-      'this passkey does not fit',
+      'this passkey could not be verified',
       { field: 'passkey' },
       { cause },
     );

@@ -101,7 +101,7 @@ export class ProviderAccounts {
         { group },
       );
     if (group !== '' && groups?.includes(group) !== true)
-      return new ParleyError('NOT_ADMITTED', `only members of the group ${group} are let in`, {
+      return new ParleyError('NOT_ADMITTED', `only members of the group ${group} can sign in`, {
         group,
       });
     if (hostedDomain === undefined || isOfDomains(`@${hostedDomain}`, domains)) return undefined;
@@ -173,7 +173,7 @@ export class ProviderAccounts {
       if (meanwhile !== undefined) return meanwhile;
       if (outcome === 'no_code') inviteHash('');
     }
-    throw new ParleyError('USERNAME_TAKEN', `${stem} and all names like it belong to others`);
+    throw new ParleyError('USERNAME_TAKEN', `the username ${stem} and all its variants are taken`);
   }
 
   async #account(userId: UserId): Promise<AccountRow | undefined> {

@@ -74,7 +74,7 @@ export class SecondFactors {
     const ticket = await this.#step(row, { challenge: asked?.challenge ?? '', setup: '' });
     throw new ParleyError(
       'SECOND_FACTOR_REQUIRED',
-      'the password is right: go on with the second factor of this account',
+      'the password is correct: continue with two-factor authentication',
       {
         ticket,
         factors: [...new Set(factors.map(({ proof }) => proof.kind))].join(' '),
@@ -89,7 +89,7 @@ export class SecondFactors {
     const ticket = await this.#step(row, { challenge: '', setup: secret });
     return new ParleyError(
       'SECOND_FACTOR_REQUIRED',
-      'this server wants a second factor of everybody: set up an authenticator app, and go on with its code',
+      'this server requires two-factor authentication: set up an authenticator app and continue with its code',
       { ticket, factors: '', secret, uri },
     );
   }
@@ -150,7 +150,7 @@ export class SecondFactors {
     if (row.needsPassword === true)
       throw new ParleyError(
         'STEP_UP_REQUIRED',
-        'the password has changed: sign in once with the password and this passkey, and it works by itself again',
+        'the password has changed: sign in once with both the password and this passkey to use the passkey alone again',
       );
     return row;
   }
@@ -169,7 +169,10 @@ export class SecondFactors {
   async #keepFirst({ userId, setup }: FactorStep, code: string): Promise<readonly string[]> {
     // Someone who knows only the password may have started this step before the owner set up a factor.
     if ((await this.#parts.store.listFactors(userId)).length > 0)
-      throw new ParleyError('STEP_EXPIRED', 'the account has a second factor since: sign in anew');
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'two-factor authentication was set up in the meantime: sign in again',
+      );
     const counter = totpCounter(setup, code, this.#parts.clock.nowMs());
     if (counter === undefined) throw wrongCode();
     return this.#keep({ userId, name: '', proof: { kind: 'totp', secret: setup }, counter });
@@ -179,13 +182,19 @@ export class SecondFactors {
   async begin(row: AccountRow, kind: string): Promise<NewFactor> {
     const { store, steps, passkeys, host } = this.#parts;
     if (kind !== 'totp' && kind !== 'passkey')
-      throw new ParleyError('BAD_FIELD', 'a factor is totp or passkey', { field: 'kind' });
+      throw new ParleyError('BAD_FIELD', 'kind must be totp or passkey', { field: 'kind' });
     if (row.passwordHash === '')
-      throw new ParleyError('BAD_FIELD', 'this account has no password that a factor could second');
+      throw new ParleyError(
+        'BAD_FIELD',
+        'two-factor authentication requires an account with a password',
+      );
     const { userId } = row;
     const known = await store.listFactors(userId);
     if (known.length >= FACTORS_MAX)
-      throw new ParleyError('QUOTA_EXCEEDED', `an account has at most ${FACTORS_MAX} factors`);
+      throw new ParleyError(
+        'QUOTA_EXCEEDED',
+        `an account can have at most ${FACTORS_MAX} two-factor methods`,
+      );
     if (kind === 'totp') {
       const totp = newTotp(row.username, host);
       return {
@@ -206,7 +215,7 @@ export class SecondFactors {
     const name = checkName(request.name, 'name');
     const step = await steps.try(request.ticket, ['new-factor']);
     if (step.userId !== caller.userId)
-      throw new ParleyError('STEP_EXPIRED', 'this was begun by another account');
+      throw new ParleyError('STEP_EXPIRED', 'this setup was started by another account');
     const made = await this.#made(step, request);
     await steps.done(request.ticket);
     return this.#keep({ ...made, userId: caller.userId, name });
@@ -231,7 +240,7 @@ export class SecondFactors {
     const createTimeMs = clock.nowMs();
     const row = { ...factor, factorId: randomUUID(), createTimeMs, useTimeMs: undefined };
     if (!(await store.insertFactor(row)))
-      throw new ParleyError('BAD_FIELD', 'this passkey is in use already', { field: 'passkey' });
+      throw new ParleyError('BAD_FIELD', 'this passkey is already in use', { field: 'passkey' });
     return (await store.countRecoveryCodes(userId)) > 0 ? [] : this.newCodes(userId);
   }
 

@@ -74,9 +74,11 @@ export class SignInOffice {
   async mailInvites(emails: readonly string[], language: string): Promise<readonly MailedInvite[]> {
     const { mailer, publicUrl } = this.#parts;
     if (mailer === undefined)
-      throw new ParleyError('FEATURE_DISABLED', 'no mails are sent: set PARLEY_SMTP_URL');
+      throw new ParleyError('FEATURE_DISABLED', 'email is not configured: set PARLEY_SMTP_URL');
     if (emails.length === 0 || emails.length > INVITES_MAX)
-      throw new ParleyError('BAD_FIELD', `give 1 to ${INVITES_MAX} addresses`, { field: 'emails' });
+      throw new ParleyError('BAD_FIELD', `provide 1 to ${INVITES_MAX} addresses`, {
+        field: 'emails',
+      });
     // Validate all addresses before sending any email.
     const addresses = [...new Set(emails.map(checkEmail))];
     const host = new URL(publicUrl).host;

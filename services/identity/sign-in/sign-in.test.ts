@@ -32,7 +32,7 @@ describe('adding a 2FA method', () => {
     await Promise.all(tasks);
     assert.deepEqual(
       sent.map(({ to, subject }) => [to, subject]),
-      [['ann@example.org', 'A second factor was added to your account at chat.example.org']],
+      [['ann@example.org', 'A two-factor method was added to your account at chat.example.org']],
     );
   });
 });

@@ -100,7 +100,7 @@ export class SignIn implements SignInService {
   async beginPasskey(): Promise<PasskeyAsked> {
     const { steps, passkeys, rules } = this.#parts;
     if (rules.passwords === 'off')
-      throw new ParleyError('FEATURE_DISABLED', 'people sign in at the provider here', {
+      throw new ParleyError('FEATURE_DISABLED', 'this server requires single sign-on', {
         feature: 'passwords',
       });
     const { challenge, options } = await passkeys.ask([]);
@@ -133,7 +133,10 @@ export class SignIn implements SignInService {
     const { steps, accounts, factors } = this.#parts;
     const row = await accounts.account(step.userId);
     if (row.passwordHash !== step.passwordHash)
-      throw new ParleyError('STEP_EXPIRED', 'the password was changed since: sign in anew');
+      throw new ParleyError(
+        'STEP_EXPIRED',
+        'the password was changed in the meantime: sign in again',
+      );
     const recoveryCodes = await factors.prove(step, row, request);
     await steps.done(request.ticket);
     return { ...(await accounts.signInTo(row, request.device)), recoveryCodes };
@@ -229,7 +232,7 @@ export class SignIn implements SignInService {
   #notifyFactorAdded({ userId }: Caller): void {
     const { accounts, stores, codes, background, host } = this.#parts;
     if (!codes.isOffered) return;
-    background('sending the notice of a new second factor', async () => {
+    background('sending the notice of a new two-factor method', async () => {
       const to = await stores.signIn.findEmail(userId);
       if (to === undefined) return;
       const { username } = await accounts.account(userId);
@@ -253,7 +256,10 @@ export class SignIn implements SignInService {
     const { accounts, factors, stores, acts } = this.#parts;
     await accounts.mustBeOwner(caller, password);
     if ((await stores.factors.listFactors(caller.userId)).length === 0)
-      throw new ParleyError('BAD_FIELD', 'this account has no second factor that could get lost');
+      throw new ParleyError(
+        'BAD_FIELD',
+        'recovery codes require two-factor authentication to be set up',
+      );
     const codes = await factors.newCodes(caller.userId);
     acts.changedSignIn(caller, 'recovery-codes.changed');
     return codes;
@@ -262,7 +268,7 @@ export class SignIn implements SignInService {
   #provider(): Provider {
     const { provider } = this.#parts;
     if (provider !== undefined) return provider;
-    throw new ParleyError('FEATURE_DISABLED', 'this server has no provider of sign-ins', {
+    throw new ParleyError('FEATURE_DISABLED', 'single sign-on is not configured on this server', {
       feature: 'provider',
     });
   }

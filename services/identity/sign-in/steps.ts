@@ -140,6 +140,6 @@ function hashOf(ticket: string): Uint8Array {
 function expired(): ParleyError {
   return new ParleyError(
     'STEP_EXPIRED',
-    'this took too long, was tried too often or is done already: begin the sign-in anew',
+    'this step has expired, had too many attempts or is already complete: start the sign-in again',
   );
 }

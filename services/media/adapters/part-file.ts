@@ -64,11 +64,14 @@ export async function writePart(
     if (sealer.sealedBytes >= WRITTEN_BYTES) await flush();
   }
   if (size !== content.sizeBytes)
-    throw new ParleyError('BAD_FIELD', 'the part does not have the size that was announced', {
+    throw new ParleyError('BAD_FIELD', 'the part does not match its declared size', {
       field: 'sizeBytes',
     });
   if (!sameBytes(hash.digest(), content.sha256))
-    throw new ParleyError('CHECKSUM_MISMATCH', 'the part arrived damaged: send it again');
+    throw new ParleyError(
+      'CHECKSUM_MISMATCH',
+      'the part was corrupted in transit: upload it again',
+    );
   sealer.end();
   await flush();
   await writing;
@@ -81,7 +84,7 @@ async function writeAll(file: FileHandle, buffers: readonly Buffer[]): Promise<v
   const { bytesWritten } = await file.writev(buffers);
   const wanted = buffers.reduce((sum, { length }) => sum + length, 0);
   if (bytesWritten !== wanted)
-    throw Object.assign(new Error('the disk took a part of a file'), { code: 'ENOSPC' });
+    throw Object.assign(new Error('incomplete write to disk'), { code: 'ENOSPC' });
 }
 
 /** Describes the content of a stored part. Returns undefined if the file is not a part file. */
@@ -237,5 +240,5 @@ function nonceOf(block: number): Buffer {
 }
 
 function damaged(cause?: unknown): ParleyError {
-  return new ParleyError('CORRUPT_ENTRY', 'a stored file is damaged', {}, { cause });
+  return new ParleyError('CORRUPT_ENTRY', 'a stored file is corrupt', {}, { cause });
 }

@@ -274,14 +274,14 @@ export class S3Store implements FileStore {
 function toStoreError(cause: unknown): ParleyError {
   const name = cause instanceof Error ? cause.name : 'no response';
   if (name === 'BadDigest')
-    return new ParleyError('CHECKSUM_MISMATCH', 'the part arrived damaged', {}, { cause });
+    return new ParleyError('CHECKSUM_MISMATCH', 'the part was corrupted in transit', {}, { cause });
   if (/^(NoSuchUpload|NoSuchKey|NotFound)$/.test(name))
     return new ParleyError('MEDIA_UNKNOWN', 'there is no such file', {}, { cause });
   // Network and TLS errors are plain errors with a code.
   const code = name === 'Error' && cause instanceof Error && 'code' in cause ? cause.code : name;
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `the store of files cannot be used right now (${String(code)})`,
+    `file storage is temporarily unavailable (${String(code)})`,
     {},
     { cause, retryAfterMs: 1_000 },
   );

@@ -221,6 +221,6 @@ export function accountIn(text: string): FcmAccount {
     return { ...account, project_id, client_email, private_key, token_uri };
   throw new ParleyError(
     'BAD_FIELD',
-    'PARLEY_FCM_ACCOUNT_FILE is no key file of a service account: Google hands it out as JSON',
+    'PARLEY_FCM_ACCOUNT_FILE is not a service account key file: download the JSON key from Google',
   );
 }

@@ -43,7 +43,7 @@ class ConnectConnection extends HttpConnection {
     const envelopes = new Envelopes();
     for (;;) {
       const { value } = await reader.read();
-      if (value === undefined) throw unanswered('the stream was cut');
+      if (value === undefined) throw unanswered('the stream was interrupted');
       const { frames, end } = envelopes.take(value);
       if (frames.length > 0) this.hear(frames);
       if (end !== undefined) throw refusalOf(end);

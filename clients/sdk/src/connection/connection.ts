@@ -201,7 +201,7 @@ export class Connection {
       this.#calls += 1;
       const id = this.#nextId++;
       const stopTimer = this.#options.host.after(CALL_MS_MAX, () =>
-        settle({ error: new ClientError('DEADLINE', `${method} was not answered in time`) }),
+        settle({ error: new ClientError('DEADLINE', `${method} timed out`) }),
       );
       const settle: Reply = (answer) => {
         if (!this.#replies.delete(id)) return;
@@ -408,5 +408,5 @@ function ownership(passive: boolean): { passive: boolean; follower: boolean } {
 }
 
 function offline(): ClientError {
-  return new ClientError('BACKEND_UNAVAILABLE', 'there is no connection');
+  return new ClientError('BACKEND_UNAVAILABLE', 'not connected');
 }

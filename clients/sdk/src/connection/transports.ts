@@ -20,7 +20,7 @@ export function transportsOf(
   return wanted.map((each) => {
     if (typeof each !== 'string') return each;
     if (!Object.hasOwn(MAKERS, each))
-      throw new ClientError('BAD_FIELD', `transports: ${each} is none of ${NAMES.join(', ')}`);
+      throw new ClientError('BAD_FIELD', `transports: ${each} is not one of ${NAMES.join(', ')}`);
     return MAKERS[each]();
   });
 }

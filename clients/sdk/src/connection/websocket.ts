@@ -57,7 +57,7 @@ class WebSocketConnection implements TransportConnection {
       if (this.#isDone) return;
       const frames = framesOf(event.data);
       if (frames !== undefined) events.frames(frames);
-      else this.#end(events, 1007, 'not a frame');
+      else this.#end(events, 1007, 'invalid frame');
     };
     socket.onclose = (event: { code?: number; reason?: string }) => {
       if (this.#isDone) return;

@@ -220,7 +220,7 @@ export class AccountKeys {
     const key = toBase64(recoveryKeyOf(code, this.#parts.client.me()));
     const entry = (await this.#vault.read(RECOVERY)).get(RECOVERY);
     const open = entry === undefined ? undefined : await openEntry(entry, [{ number: 0, key }]);
-    if (open === undefined) throw badCode('opens nothing');
+    if (open === undefined) throw badCode('is incorrect');
     await this.#save({ secrets: await this.#receive(decodedSecrets(open)), code: undefined });
     await this.check();
   }
@@ -248,7 +248,7 @@ export class AccountKeys {
       if (await isShownDevice(device, entry.sealed, this.#suite))
         return this.#give(device, entry.sealed, secrets);
     }
-    throw badCode('is shown by no device of yours');
+    throw badCode('matches none of your devices');
   }
 
   /** Creates a new account key and vault. The new keys cannot decrypt anything that was encrypted for the old ones. */
@@ -319,7 +319,7 @@ export class AccountKeys {
     }
     const own = (await this.published([])).get(client.me());
     if (own === undefined)
-      throw new ClientError('BACKEND_UNAVAILABLE', 'the keys are not there yet');
+      throw new ClientError('BACKEND_UNAVAILABLE', 'the keys are not published yet');
     return own;
   }
 
@@ -493,5 +493,5 @@ function deviceIdOf({ name }: VaultEntry): string {
 }
 
 export function locked(): ClientError {
-  return new ClientError('FEATURE_DISABLED', 'this device has no keys of the account yet');
+  return new ClientError('FEATURE_DISABLED', 'this device has no account keys yet');
 }

@@ -40,7 +40,7 @@ export function readCode(typed: string): string {
     .replaceAll(/[\s-]/g, '')
     .replaceAll('O', '0')
     .replaceAll(/[IL]/g, '1');
-  if (!/^[0-9A-HJKMNP-TV-Z]+$/.test(code)) throw badCode('has other signs than letters and digits');
+  if (!/^[0-9A-HJKMNP-TV-Z]+$/.test(code)) throw badCode('must contain only letters and digits');
   return grouped(code);
 }
 
@@ -48,7 +48,7 @@ export function readCode(typed: string): string {
 export function readLink(typed: string): string {
   const code = readCode(typed);
   if (code.replaceAll('-', '').length !== (LINK_BYTES * 8) / LETTER_BITS)
-    throw badCode('does not have 16 letters and digits');
+    throw badCode('must have 16 letters and digits');
   return code;
 }
 

@@ -271,7 +271,7 @@ export class ConversationKeys {
     const add = await this.#packages([...people.keys()].filter((user) => user !== client.me()));
     const { welcome: commit, ...founded } = await usable(groups.found(own, groupId, add, place));
     if (commit.length > COMMIT_BYTES_MAX)
-      throw new ClientError('GROUP_FULL', 'more people than an encrypted group can have');
+      throw new ClientError('GROUP_FULL', 'too many members for an encrypted group');
     return { ...founded, commit, isAnew: true };
   }
 
@@ -342,7 +342,7 @@ export class ConversationKeys {
 }
 
 function noKeys(cause?: unknown): ClientError {
-  return new ClientError('KEYS_EXHAUSTED', 'somebody here has no keys that can be used', { cause });
+  return new ClientError('KEYS_EXHAUSTED', 'a member has no usable keys', { cause });
 }
 
 /** If the library rejects a change, the error is attributed to the keys of the users being added. */

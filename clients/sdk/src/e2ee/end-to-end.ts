@@ -256,7 +256,7 @@ class Encryption implements EndToEnd, SealingPort {
     if (sealer === undefined || own === undefined) {
       // Never fall back to plaintext, regardless of what the server reports.
       if (opened.sealed.has(id))
-        throw new ClientError('ENCRYPTION_MISMATCH', 'this conversation was encrypted before');
+        throw new ClientError('ENCRYPTION_MISMATCH', 'this conversation requires encryption');
       return body;
     }
     opened.sealed.add(id);
@@ -489,7 +489,7 @@ class Encryption implements EndToEnd, SealingPort {
 
   #own(): E2eeClient {
     if (this.#client === undefined)
-      throw new ClientError('FEATURE_DISABLED', 'give it to createClient first');
+      throw new ClientError('FEATURE_DISABLED', 'pass this to createClient first');
     return this.#client;
   }
 

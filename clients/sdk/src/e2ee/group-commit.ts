@@ -74,7 +74,7 @@ export async function commitOf(
     proposal,
   }));
   const applied = await applyProposals(group, inside, own, emptyPskIndex, true, suite);
-  demand(applied.additionalResult.kind === 'memberCommit', 'members come and go');
+  demand(applied.additionalResult.kind === 'memberCommit', 'unsupported proposal');
   const added = applied.additionalResult.addedLeafNodes;
   const seed = randomBytes(SECRET_BYTES);
   const [tree, path, pathSecrets] = await createUpdatePath(
@@ -86,7 +86,7 @@ export async function commitOf(
     { ...suite, rng: { randomBytes: () => seed } },
     added.map(([leaf]) => leafToNodeIndex(leaf)),
   );
-  demand(pathSecrets.length > 0, 'somebody else is there');
+  demand(pathSecrets.length > 0, 'no other members');
   const { secret, privatePath } = await grown(tree, own, seed, suite);
   const { commit, secrets, ...state } = await signed(
     group,
@@ -140,9 +140,9 @@ export async function repeated(
     message,
     suite,
   );
-  demand(content.contentType === 'commit' && auth.contentType === 'commit', 'it is a commit');
+  demand(content.contentType === 'commit' && auth.contentType === 'commit', 'not a commit');
   const { proposals, path } = content.commit;
-  demand(path !== undefined, 'own commits renew the keys');
+  demand(path !== undefined, 'commit has no update path');
   const applied = await applyProposals(group, proposals, own, emptyPskIndex, false, suite);
   const tree = await applyUpdatePath(applied.tree, own, path, suite.hash);
   const { secret, privatePath: ownPath } = await grown(tree, own, seed, suite);
@@ -165,7 +165,7 @@ export async function repeated(
     hash,
     suite.hash,
   );
-  demand(isConfirmed, 'the seed is that of the commit');
+  demand(isConfirmed, 'seed does not match the commit');
   return {
     ...group,
     groupContext,

@@ -88,13 +88,13 @@ describe('groups of accounts', () => {
       },
     );
     const pathless = ownBytes(encodeMlsMessage(made.commit));
-    await assert.rejects(groups.follow(joined, pathless), /renew the keys/);
+    await assert.rejects(groups.follow(joined, pathless), /no member update path/);
     const proposal = {
       proposalType: 'group_context_extensions' as const,
       groupContextExtensions: { extensions: [] },
     };
     const { commit } = await commitOf(group, { proposals: [proposal], place: '' }, suite);
-    await assert.rejects(groups.follow(joined, commit), /come and go/);
+    await assert.rejects(groups.follow(joined, commit), /unsupported proposal/);
     const other = await groups.newAccount('usr_0');
     const tree = group.ratchetTree.map((node, i) =>
       i === 0 && node?.nodeType === 'leaf'
@@ -111,7 +111,7 @@ describe('groups of accounts', () => {
     const twoKeys = { ...suite, signature: { ...suite.signature, sign } };
     const wanted = { proposals: [], place: '' };
     const swapped = await commitOf({ ...group, ratchetTree: tree }, wanted, twoKeys);
-    await assert.rejects(groups.follow(joined, swapped.commit), { message: /keys stay/ });
+    await assert.rejects(groups.follow(joined, swapped.commit), { message: /account key changed/ });
   });
 
   it('accepts a commit or Welcome only if it is intact, signed by a member and used in the place it was created for', async () => {
@@ -122,10 +122,10 @@ describe('groups of accounts', () => {
     const forCy = await groups.newPackage(cy.account, END_MS);
     const founded = await groups.found(ana.account, randomBytes(16), [forBo.open], 'here');
     const { group, welcome } = founded;
-    await assert.rejects(groups.join(bo.account, welcome, forBo.keys, 'there'), /this place/);
+    await assert.rejects(groups.join(bo.account, welcome, forBo.keys, 'there'), /wrong context/);
     const joined = await groups.join(bo.account, welcome, forBo.keys, 'here');
     const { commit } = await groups.change(group, { add: [], remove: [], place: 'next' });
-    await assert.rejects(groups.follow(joined, commit, 'here'), /this place/);
+    await assert.rejects(groups.follow(joined, commit, 'here'), /wrong context/);
     assert.ok((await groups.follow(joined, commit, 'next')) !== undefined);
     const message = decodeMlsMessage(forCy.open, 0)?.[0];
     assert.ok(message?.wireformat === 'mls_key_package');
@@ -147,9 +147,9 @@ describe('groups of accounts', () => {
         : node,
     );
     for (const [made, reason] of [
-      [await commitOf({ ...group, ratchetTree }, wanted, suite), /members have signed/],
-      [await commitOf(group, wanted, stranger), /a member signed/],
-      [await commitOf(group, wanted, careless), /its secrets fit/],
+      [await commitOf({ ...group, ratchetTree }, wanted, suite), /invalid leaf signature/],
+      [await commitOf(group, wanted, stranger), /invalid signature/],
+      [await commitOf(group, wanted, careless), /invalid confirmation tag/],
     ] as const) {
       assert.ok(made.welcome !== undefined);
       await assert.rejects(groups.join(cy.account, made.welcome, forCy.keys), reason);

@@ -153,7 +153,7 @@ export class Groups {
     if (packages.length === 0)
       return { group: alone, welcome: await welcomeToNobody(alone, this.suite) };
     const { group, welcome, own } = await this.change(alone, { add: packages, remove: [], place });
-    demand(welcome !== undefined, 'somebody was added');
+    demand(welcome !== undefined, 'missing Welcome');
     return { group, welcome, own };
   }
 
@@ -164,12 +164,12 @@ export class Groups {
       if (node?.nodeType === 'leaf') leaves.set(identityOf(node.leaf), index / 2);
     const removes = change.remove.map((user): Proposal => {
       const removed = leaves.get(user);
-      demand(removed !== undefined, 'who is removed was there');
+      demand(removed !== undefined, 'removed user is not a member');
       return { proposalType: 'remove', remove: { removed } };
     });
     const adds = change.add.map((bytes): Proposal => {
       const message = decoded(bytes);
-      demand(message.wireformat === 'mls_key_package', 'who is added left a package');
+      demand(message.wireformat === 'mls_key_package', 'not a key package');
       return { proposalType: 'add', add: { keyPackage: message.keyPackage } };
     });
     const { place = '' } = change;
@@ -179,21 +179,27 @@ export class Groups {
   /** Returns the group after another member's commit, or undefined if the commit removed this account. */
   async follow(group: Group, commit: Bytes, place = ''): Promise<Group | undefined> {
     const message = decoded(commit);
-    demand(message.wireformat === 'mls_public_message', 'handshakes are public');
+    demand(message.wireformat === 'mls_public_message', 'not a public message');
     const { content } = message.publicMessage;
-    demand(content.contentType === 'commit', 'what it takes is a commit');
+    demand(content.contentType === 'commit', 'not a commit');
     const isOfHere = new TextDecoder().decode(content.authenticatedData) === place;
-    demand(isOfHere, 'it was made for this place');
+    demand(isOfHere, 'wrong context');
     const { proposals, path } = content.commit;
-    demand(content.sender.senderType === 'member' && path !== undefined, 'members renew the keys');
+    demand(
+      content.sender.senderType === 'member' && path !== undefined,
+      'commit has no member update path',
+    );
     const before = group.ratchetTree[leafToNodeIndex(toLeafIndex(content.sender.leafIndex))];
-    demand(before?.nodeType === 'leaf' && isSameAccount(before.leaf, path.leafNode), 'keys stay');
+    demand(
+      before?.nodeType === 'leaf' && isSameAccount(before.leaf, path.leafNode),
+      'account key changed',
+    );
     const own = group.privatePath.leafIndex;
     let isRemoved = false;
     for (const each of proposals) {
       const proposal = each.proposalOrRefType === 'proposal' ? each.proposal : undefined;
       const kind = proposal?.proposalType;
-      demand(kind === 'add' || kind === 'remove', 'members come and go');
+      demand(kind === 'add' || kind === 'remove', 'unsupported proposal');
       if (proposal?.proposalType === 'remove') isRemoved ||= proposal.remove.removed === own;
     }
     const { suite } = this;
@@ -213,7 +219,7 @@ export class Groups {
   /** Returns the group after a commit made by another device of this account. */
   async repeat(group: Group, commit: Bytes, { seed }: OwnPart): Promise<Group> {
     const message = decoded(commit);
-    demand(message.wireformat === 'mls_public_message', 'handshakes are public');
+    demand(message.wireformat === 'mls_public_message', 'not a public message');
     return repeated(group, message.publicMessage, seed, this.suite);
   }
 
@@ -225,7 +231,7 @@ export class Groups {
     place = '',
   ): Promise<Group> {
     const message = decoded(welcome);
-    demand(message.wireformat === 'mls_welcome', 'groups begin with a Welcome');
+    demand(message.wireformat === 'mls_welcome', 'not a Welcome');
     return this.#in(account, await this.#infoOf(message.welcome, joinerSecret), {
       place,
       joinerSecret,
@@ -251,7 +257,7 @@ export class Groups {
 
   async join(account: Account, welcome: Bytes, keys: PackageKeys, place = ''): Promise<Group> {
     const message = decoded(welcome);
-    demand(message.wireformat === 'mls_welcome', 'who joins was let in');
+    demand(message.wireformat === 'mls_welcome', 'not a Welcome');
     const { joinerSecret, pathSecret } = await this.#opened(message.welcome, keys);
     const info = await this.#infoOf(message.welcome, joinerSecret);
     const { suite } = this;
@@ -277,18 +283,21 @@ export class Groups {
     const { suite } = this;
     const { groupContext, confirmationTag } = info;
     const tree = ratchetTreeFromExtension(info);
-    demand(tree !== undefined && groupContext.cipherSuite === SUITE_NAME, 'it has its tree');
+    demand(
+      tree !== undefined && groupContext.cipherSuite === SUITE_NAME,
+      'missing tree or wrong cipher suite',
+    );
     const signer = tree[leafToNodeIndex(toLeafIndex(info.signer))];
-    demand(signer?.nodeType === 'leaf', 'a member lets others in');
+    demand(signer?.nodeType === 'leaf', 'signer is not a member');
     const { signaturePublicKey } = signer.leaf;
     const isSigned = await verifyGroupInfoSignature(info, signaturePublicKey, suite.signature);
-    demand(isSigned, 'a member signed');
-    demand(placeIn(info) === place, 'it was made for this place');
+    demand(isSigned, 'invalid signature');
+    demand(placeIn(info) === place, 'wrong context');
     await checkTree(tree, groupContext, suite);
     const leafIndex = toLeafIndex(ownLeafOf(tree, account));
     const zeroes = new Uint8Array(suite.kdf.size);
     const isConfirmed = await verifyGroupInfoConfirmationTag(info, joinerSecret, zeroes, suite);
-    demand(isConfirmed, 'its secrets fit');
+    demand(isConfirmed, 'invalid confirmation tag');
     const [keySchedule] = await deriveKeySchedule(joinerSecret, zeroes, groupContext, suite.kdf);
     return {
       groupContext,
@@ -323,7 +332,7 @@ export class Groups {
 
   decode(bytes: Bytes): Group {
     const group = decodeGroupState(bytes, 0)?.[0];
-    demand(group !== undefined, 'it is whole');
+    demand(group !== undefined, 'malformed state');
     return { ...group, clientConfig: CONFIG };
   }
 
@@ -349,14 +358,14 @@ export class Groups {
     const { hpke } = this.suite;
     const key = await hpke.importPrivateKey(initKey);
     const secrets = await decryptGroupSecrets(key, ref, welcome, hpke);
-    demand(secrets !== undefined && secrets.psks.length === 0, 'it needs no other secrets');
+    demand(secrets !== undefined && secrets.psks.length === 0, 'missing or unsupported secrets');
     return secrets;
   }
 
   async #infoOf(welcome: Welcome, joinerSecret: Uint8Array): Promise<GroupInfo> {
     const zeroes = new Uint8Array(this.suite.kdf.size);
     const info = await decryptGroupInfo(welcome, joinerSecret, zeroes, this.suite);
-    demand(info !== undefined, 'who joins learns about it');
+    demand(info !== undefined, 'missing group info');
     return info;
   }
 }
@@ -376,7 +385,7 @@ function lean(group: ClientState): Group {
 
 function decoded(bytes: Bytes): MLSMessage {
   const message = decodeMlsMessage(bytes, 0)?.[0];
-  demand(message !== undefined, 'messages can be read');
+  demand(message !== undefined, 'malformed message');
   return message;
 }
 
@@ -392,6 +401,6 @@ function ownLeafOf(tree: RatchetTree, account: Account): number {
   const node = tree[index];
   const isOwn =
     node?.nodeType === 'leaf' && constantTimeEqual(node.leaf.signaturePublicKey, account.publicKey);
-  demand(isOwn, 'who joins is in it');
+  demand(isOwn, 'own leaf is missing');
   return index / 2;
 }

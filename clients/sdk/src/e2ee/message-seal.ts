@@ -62,7 +62,7 @@ export class MessageSeal {
     envelope: Envelope,
     keys: { readonly secret: Bytes; readonly accountKey: Bytes },
   ): Promise<Body> {
-    demand(sealed[0] === VERSION, 'messages have a form that is known here');
+    demand(sealed[0] === VERSION, 'unknown message version');
     const bound = boundTo(envelope);
     const cipher = await this.#cipher(keys.secret);
     const open = await cipher.open(
@@ -71,14 +71,14 @@ export class MessageSeal {
       bound,
     );
     const end = open.lastIndexOf(PAD);
-    demand(end >= SIGNATURE_BYTES, 'messages are whole');
+    demand(end >= SIGNATURE_BYTES, 'truncated message');
     const text = open.subarray(SIGNATURE_BYTES, end);
     const signature = open.subarray(0, SIGNATURE_BYTES);
     const signed = signedOf(bound, text);
     const isSenders = await this.#signature.verify(keys.accountKey, signed, signature);
-    demand(isSenders, 'senders sign what they write');
+    demand(isSenders, 'invalid signature');
     const content: unknown = JSON.parse(new TextDecoder().decode(text));
-    demand(typeof content === 'object' && content !== null, 'messages have a content');
+    demand(typeof content === 'object' && content !== null, 'missing content');
     return content;
   }
 

@@ -42,7 +42,7 @@ describe('optional encryption', () => {
     const { linked } = await phone.e2ee.link(code);
     assert.deepEqual(await laptop.e2ee.waitingDevices(laptop.e2ee.newLinkCode()), []);
     assert.deepEqual(await laptop.e2ee.waitingDevices(code), ['a2']);
-    await assert.rejects(laptop.e2ee.approve(code.slice(0, 4)), /does not have 16/);
+    await assert.rejects(laptop.e2ee.approve(code.slice(0, 4)), /must have 16/);
     await laptop.e2ee.approve(code);
     await linked;
     assert.deepEqual(await laptop.e2ee.waitingDevices(), []);

@@ -54,13 +54,13 @@ describe('the tree of a group', () => {
     assert.ok(leaf?.nodeType === 'leaf');
     const forged = { ...leaf.leaf, hpkePublicKey: randomBytes(32) };
     const changes: readonly [RegExp, RatchetTree][] = [
-      [/in place/, tree.with(UPPER, leaf)],
-      [/have signed/, tree.with(2, { ...leaf, leaf: forged })],
-      [/occur once/, tree.with(4, leaf)],
-      [/are there/, withParent(tree, UPPER, { unmergedLeaves: [40] })],
-      [/are below/, withParent(tree, UPPER, { unmergedLeaves: [0] })],
-      [/all the way/, withParent(tree, UPPER, { unmergedLeaves: [5, 7] })],
-      [/fit their children/, withParent(tree, UPPER, { parentHash: randomBytes(32) })],
+      [/misplaced tree node/, tree.with(UPPER, leaf)],
+      [/invalid leaf signature/, tree.with(2, { ...leaf, leaf: forged })],
+      [/duplicate key or account/, tree.with(4, leaf)],
+      [/leaf is missing/, withParent(tree, UPPER, { unmergedLeaves: [40] })],
+      [/leaf is misplaced/, withParent(tree, UPPER, { unmergedLeaves: [0] })],
+      [/leaf is not listed/, withParent(tree, UPPER, { unmergedLeaves: [5, 7] })],
+      [/invalid parent hash/, withParent(tree, UPPER, { parentHash: randomBytes(32) })],
     ];
     for (const [message, changed] of changes) {
       // The attacker signs the tampered tree's real hash, if the tree can be hashed at all.
@@ -69,6 +69,6 @@ describe('the tree of a group', () => {
       await assert.rejects(checkTree(changed, context, suite), { message });
     }
     const context = { ...groupContext, treeHash: randomBytes(32) };
-    await assert.rejects(checkTree(tree, context, suite), { message: /that was signed/ });
+    await assert.rejects(checkTree(tree, context, suite), { message: /invalid tree hash/ });
   });
 });

@@ -160,7 +160,10 @@ class LiveFiles implements MediaFiles {
     const { url } = await this.#shown(attachment, place);
     const answer = await this.#fetch(this.#hrefOf(url));
     if (!answer.ok || answer.body === null)
-      throw new ClientError('BACKEND_UNAVAILABLE', `the file was refused with ${answer.status}`);
+      throw new ClientError(
+        'BACKEND_UNAVAILABLE',
+        `the download failed with HTTP ${answer.status}`,
+      );
     const { key = '', mimeType = '' } = attachment;
     const parts = key === '' ? [await answer.blob()] : await opened(answer.body, attachment);
     const file = toSafeBlob(parts, mimeType);
@@ -213,6 +216,6 @@ async function opened(
     }
   }
   if (filled > 0) await next();
-  if (chunks.length !== last + 1) throw new ClientError('CORRUPT_ENTRY', 'this file is not whole');
+  if (chunks.length !== last + 1) throw new ClientError('CORRUPT_ENTRY', 'the file is incomplete');
   return chunks;
 }

@@ -59,7 +59,7 @@ function putByRequest(
     request.onload = () =>
       end(request.status >= 200 && request.status < 300 ? undefined : refused(request.status));
     request.onerror = () => end(lost());
-    request.onabort = () => end(new ClientError('CANCELED', 'the upload was given up'));
+    request.onabort = () => end(new ClientError('CANCELED', 'the upload was canceled'));
     signal.addEventListener('abort', abort, { once: true });
     request.send(bytes);
   });
@@ -70,12 +70,12 @@ function headersOf({ headers = [] }: PartLink): Record<string, string> {
 }
 
 function lost(cause?: unknown): ClientError {
-  return new ClientError('BACKEND_UNAVAILABLE', 'the upload was cut', { cause });
+  return new ClientError('BACKEND_UNAVAILABLE', 'the upload was interrupted', { cause });
 }
 
 /** Regardless of the cause, retrying the same bytes with a new URL may succeed. */
 function refused(status: number): ClientError {
-  return new ClientError('BACKEND_UNAVAILABLE', `a part was refused with ${status}`, {
+  return new ClientError('BACKEND_UNAVAILABLE', `a part upload failed with HTTP ${status}`, {
     metadata: { status: String(status) },
   });
 }

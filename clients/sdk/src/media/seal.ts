@@ -44,8 +44,7 @@ export class FileSeal {
 
   static async of(key: Bytes): Promise<FileSeal> {
     const isKnown = key[0] === 1 && key[1] === CHUNK_LOG2 && key.length === HEAD_BYTES + KEY_BYTES;
-    if (!isKnown)
-      throw new ClientError('MEDIA_TYPE', 'this file was sealed in a way that is not known here');
+    if (!isKnown) throw new ClientError('MEDIA_TYPE', 'unsupported file encryption format');
     return new FileSeal(key.slice(0, HEAD_BYTES), await cipherOf(key.slice(HEAD_BYTES)));
   }
 
@@ -61,7 +60,7 @@ export class FileSeal {
     try {
       return await this.#cipher.open(sealed, this.#nonce(number, isLast), this.#head);
     } catch (cause) {
-      throw new ClientError('CORRUPT_ENTRY', 'this file was changed on its way', { cause });
+      throw new ClientError('CORRUPT_ENTRY', 'the file failed its integrity check', { cause });
     }
   }
 

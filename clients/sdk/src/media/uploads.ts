@@ -130,7 +130,7 @@ export class Uploads implements MediaTransfers {
     const files = this.#kept.get(key) ?? (await this.#parts.shelf.get(key).catch(() => undefined));
     if (signal.aborted) return;
     if (files === undefined)
-      throw new ClientError('MEDIA_UNKNOWN', 'the file is not on this device any more');
+      throw new ClientError('MEDIA_UNKNOWN', 'the file is no longer on this device');
     const whole = files.reduce((size, { blob }) => size + blob.size, 1);
     let before = 0;
     const attachments: Attachment[] = [];
@@ -155,7 +155,7 @@ export class Uploads implements MediaTransfers {
     for (let tries = 0, rejections = 0; ; tries++) {
       try {
         if (!this.#parts.server.isReady()) await this.#pause(WAIT_MS_MAX);
-        if (signal.aborted) throw new ClientError('CANCELED', 'the upload was given up');
+        if (signal.aborted) throw new ClientError('CANCELED', 'the upload was canceled');
         return await work();
       } catch (error) {
         if (error instanceof ClientError && REJECTED.test(error.metadata['status'] ?? ''))

@@ -171,7 +171,7 @@ export class Outbox {
     // The new ordinal could collide with a stored entry and overwrite it.
     if (this.#isStopped) throw new ClientError('TOKEN_INVALID', 'start the client first');
     if (this.machine.size >= ENTRIES_MAX)
-      throw new ClientError('OVERLOADED', 'too many messages wait');
+      throw new ClientError('OVERLOADED', 'too many pending messages');
     if (files.length > 0 && this.#files === undefined) throw featureDisabled('sending files');
     this.#files?.keep(entry.key, files);
     const whole: OutboxEntry = {

@@ -42,7 +42,7 @@ export class SendRef implements MessageRef {
     this.#actions = undefined;
     this.state.set({ is: 'FAILED', reason, retryable: false });
     this.#isRejected = true;
-    this.#reject(new ClientError(reason, 'another owner has taken over'));
+    this.#reject(new ClientError(reason, 'another client instance took over'));
   }
 
   get accepted(): Promise<Accepted> {

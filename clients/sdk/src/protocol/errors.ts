@@ -70,7 +70,7 @@ export function invariant(condition: boolean, name: string): asserts condition {
 }
 
 export function featureDisabled(what: string): ClientError {
-  return new ClientError('FEATURE_DISABLED', `${what} is not in this version`);
+  return new ClientError('FEATURE_DISABLED', `${what} is not supported in this version`);
 }
 
 /** Whether retrying the same request is pointless. */

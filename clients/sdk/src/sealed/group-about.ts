@@ -73,7 +73,7 @@ async function accepted(ref: MessageRef): Promise<void> {
 
 function nameFrom(written: string): string {
   const name = onOneLine(written);
-  if (isBlank(name)) throw new ClientError('BAD_TEXT', 'a group needs a name that can be seen');
+  if (isBlank(name)) throw new ClientError('BAD_TEXT', 'a group name must not be blank');
   return name;
 }
 

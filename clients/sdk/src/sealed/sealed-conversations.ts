@@ -367,7 +367,7 @@ class LiveSealed implements SealedConversations {
 
 /** Button presses and hidden commands would be visible to the server on their way to a bot, so they are never sent. */
 function wouldBeRead(): ClientError {
-  return new ClientError('ENCRYPTION_MISMATCH', 'the server would read this: send a message');
+  return new ClientError('ENCRYPTION_MISMATCH', 'this cannot be encrypted: send a message instead');
 }
 
 /** Adds the plaintext fields that the server needs alongside the ciphertext. */

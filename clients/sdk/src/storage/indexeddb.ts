@@ -217,7 +217,7 @@ async function commit(
   if (!isOwner) {
     transaction.abort();
     await transaction.done.catch(() => undefined);
-    throw new ClientError('FENCED', 'another owner took over');
+    throw new ClientError('FENCED', 'another client instance took over');
   }
   await Promise.all([
     ...puts.map((put) => write(transaction.objectStore(put.table), put)),
@@ -240,5 +240,5 @@ async function write(
 function checkSizes(puts: readonly StorePut<string>[]): void {
   for (const put of puts)
     if (put.value !== undefined && JSON.stringify(put.value).length > VALUE_BYTES_MAX)
-      throw new ClientError('PAYLOAD_TOO_LARGE', `a value for ${put.table} is too large to keep`);
+      throw new ClientError('PAYLOAD_TOO_LARGE', `a value for ${put.table} is too large to store`);
 }

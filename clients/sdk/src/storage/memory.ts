@@ -62,7 +62,7 @@ class MemoryStore implements StorePort {
   }
 
   #check(fence: number): void {
-    if (fence !== this.#fence) throw new ClientError('FENCED', 'another owner took over');
+    if (fence !== this.#fence) throw new ClientError('FENCED', 'another client instance took over');
   }
 
   #read(name: string, range: StoreRange): readonly StoredPair[] {
@@ -120,7 +120,7 @@ function jsonOf(put: StorePut<string>): string | undefined {
   if (put.value === undefined) return undefined;
   const text = JSON.stringify(put.value);
   if (text.length > VALUE_BYTES_MAX)
-    throw new ClientError('PAYLOAD_TOO_LARGE', `a value for ${put.table} is too large to keep`);
+    throw new ClientError('PAYLOAD_TOO_LARGE', `a value for ${put.table} is too large to store`);
   return text;
 }
 

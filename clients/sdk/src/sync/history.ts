@@ -78,7 +78,7 @@ export class History {
       );
       if (isTaken) return answer;
     }
-    throw new ClientError('BACKEND_UNAVAILABLE', 'the history changes too fast');
+    throw new ClientError('BACKEND_UNAVAILABLE', 'the history is changing too fast');
   }
 
   /**
@@ -126,7 +126,7 @@ export class History {
       conversationId: id,
       limit: 1,
     });
-    throw new ClientError('BACKEND_UNAVAILABLE', 'the conversation is not known');
+    throw new ClientError('BACKEND_UNAVAILABLE', 'unknown conversation');
   }
 
   async #readRows({ id, epoch, first }: ConversationLog, above: Sequence): Promise<void> {
@@ -147,7 +147,7 @@ export class History {
 }
 
 function readBefore(): ClientError {
-  return new ClientError('INVARIANT', 'a page came twice');
+  return new ClientError('INVARIANT', 'duplicate page');
 }
 
 function withUnwritten(

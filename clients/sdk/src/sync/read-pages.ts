@@ -10,7 +10,7 @@ export async function readPages(read: (pageToken: string) => Promise<string>): P
   let nextMark = 1;
   let pageToken = await read('');
   for (let page = 1; pageToken !== ''; page++) {
-    if (pageToken === mark) throw new ClientError('INVARIANT', 'a page came twice');
+    if (pageToken === mark) throw new ClientError('INVARIANT', 'duplicate page');
     // Brent's cycle detection: remember one token, doubling the interval each time. A cycle of any length eventually
     // reaches the remembered token.
     if (page === nextMark) {

@@ -170,7 +170,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
     const pending = this.#context.outbox.ref(key);
     if (pending?.cancel() === true) return pending;
     const sequence = this.#sequenceOf(key);
-    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'no such row is open');
+    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
     this.#context.setMine(this.id, { hide: [sequence] });
     return doneRef(key, { conversationId: this.id, sequence, timeMs: 0 });
   }
@@ -195,7 +195,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   forward(key: Key, to: Conversation): MessageRef {
     const row = this.#rowWith(key);
     if (row?.content === undefined || row.sequence === undefined)
-      throw new ClientError('MESSAGE_UNKNOWN', 'the message is not open or not sent');
+      throw new ClientError('MESSAGE_UNKNOWN', 'the message is not loaded or not sent');
     const forwardOf = messageIdOf(this.id, { timeMs: row.timeMs, sequence: row.sequence });
     return to.send({ ...forwarded(row.content), forwardOf }, { keepDraft: true });
   }
@@ -217,7 +217,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   async report(key: Key, words: string): Promise<void> {
     const sequence = this.#sequenceOf(key);
-    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'no such row is open');
+    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
     await this.#context.people.tellOperator({
       conversationId: this.id,
       sequences: [sequence],
@@ -418,7 +418,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
 
   #mustBeOwner(): void {
     if (!this.#context.mayWrite())
-      throw new ClientError('REPLACED', 'another owner has taken over');
+      throw new ClientError('REPLACED', 'another client instance took over');
   }
 
   #dependency(key: Key): { after?: Key } {
@@ -429,7 +429,7 @@ export class LiveConversation implements Conversation, TimelineOwner {
   #refOf(key: Key): RowRef {
     if (this.#context.outbox.machine.entry(key) !== undefined) return { key };
     const sequence = this.#sequenceOf(key);
-    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'no such row is open');
+    if (sequence === undefined) throw new ClientError('MESSAGE_UNKNOWN', 'the row is not loaded');
     return { sequence };
   }
 
@@ -471,6 +471,6 @@ export class LiveConversation implements Conversation, TimelineOwner {
 function copyOf<T>(written: T): T {
   const json = JSON.stringify(written);
   if (json.length > CONTENT_BYTES_MAX)
-    throw new ClientError('PAYLOAD_TOO_LARGE', 'content is at most 64 KiB');
+    throw new ClientError('PAYLOAD_TOO_LARGE', 'content exceeds 64 KiB');
   return JSON.parse(json) as T;
 }

@@ -347,8 +347,7 @@ export class WindowTimeline implements Timeline {
   }
 
   async #page(request: PageRequest): Promise<ListMessagesAnswer> {
-    if (!this.#context.isReady())
-      throw new ClientError('BACKEND_UNAVAILABLE', 'there is no connection');
+    if (!this.#context.isReady()) throw new ClientError('BACKEND_UNAVAILABLE', 'not connected');
     const answer = await this.#context.history.readPage(this.#owner.id, request);
     // A page that was truncated for size counts as the corresponding fraction of a page.
     const part = (answer.messages?.length ?? 0) / PAGE_ROWS;

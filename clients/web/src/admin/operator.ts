@@ -74,7 +74,8 @@ export const OperatorProvider = OperatorContext.Provider;
 
 export function useOperator(): Operator {
   const operator = useContext(OperatorContext);
-  if (operator === undefined) throw new TypeError('no console above this component');
+  if (operator === undefined)
+    throw new TypeError('this component must be inside the admin console');
   return operator;
 }
 

@@ -15,7 +15,7 @@ const TimesContext = createContext<Times | undefined>(undefined);
 export function useTimes(): Times {
   const times = useContext(TimesContext);
   // Every screen in chat/ is rendered inside the provider, so a missing provider is a bug in the component tree.
-  if (times === undefined) throw new TypeError('no calendar above this component');
+  if (times === undefined) throw new TypeError('missing calendar provider');
   return times;
 }
 

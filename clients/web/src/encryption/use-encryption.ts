@@ -11,7 +11,7 @@ const OFF: EncryptionState = { phase: 'off', hasRecovery: false };
 /** For components that are rendered only when encryption is available. */
 export function useEndToEnd(): EndToEnd {
   const endToEnd = useContext(EncryptionContext);
-  if (endToEnd === undefined) throw new TypeError('this server offers no encryption');
+  if (endToEnd === undefined) throw new TypeError('encryption is not available');
   return endToEnd;
 }
 

@@ -10,7 +10,7 @@ export const FilesProvider = FilesContext.Provider;
 
 export function useFiles(): MediaFiles {
   const files = useContext(FilesContext);
-  if (files === undefined) throw new TypeError('no FilesProvider stands above this component');
+  if (files === undefined) throw new TypeError('missing FilesProvider');
   return files;
 }
 
@@ -30,7 +30,7 @@ export function TalkFiles(props: Talk & { readonly children: ReactNode }): React
 
 export function useTalk(): Talk {
   const talk = useContext(TalkContext);
-  if (talk === undefined) throw new TypeError('no TalkFiles stands above this component');
+  if (talk === undefined) throw new TypeError('missing TalkFiles');
   return talk;
 }
 

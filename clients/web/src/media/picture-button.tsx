@@ -65,7 +65,7 @@ async function squareOf(file: File): Promise<Blob> {
   canvas.getContext('2d')?.drawImage(bitmap, x, y, side, side, 0, 0, SIDE, SIDE);
   return new Promise((done, fail) =>
     canvas.toBlob(
-      (blob) => (blob === null ? fail(new TypeError('no picture')) : done(blob)),
+      (blob) => (blob === null ? fail(new TypeError('invalid image')) : done(blob)),
       'image/webp',
       0.85,
     ),

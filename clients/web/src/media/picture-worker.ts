@@ -43,7 +43,7 @@ async function redraw(
 ): Promise<Blob> {
   const canvas = new OffscreenCanvas(width, height);
   const context = canvas.getContext('2d');
-  if (context === null) throw new TypeError('no picture can be drawn here');
+  if (context === null) throw new TypeError('cannot draw the image');
   context.imageSmoothingQuality = 'high';
   context.drawImage(bitmap, 0, 0, width, height);
   const encoded = await canvas.convertToBlob({ type: 'image/webp', quality });

@@ -93,7 +93,7 @@ async function shrunk(file: File): Promise<Shrunk> {
   const answer = new Promise<Shrunk | undefined>((done) => waiting.set(id, done));
   shrinking.worker.postMessage({ id, file });
   const made = await answer;
-  if (made === undefined) throw new TypeError('this is no picture');
+  if (made === undefined) throw new TypeError('invalid image');
   return made;
 }
 
@@ -149,7 +149,7 @@ function happened(
   ms: number,
 ): Promise<void> {
   return new Promise((done, fail) => {
-    const late = setTimeout(() => fail(new TypeError('the player does not answer')), ms);
+    const late = setTimeout(() => fail(new TypeError('the media player timed out')), ms);
     const end = (act: () => void) => (): void => {
       clearTimeout(late);
       act();
@@ -157,7 +157,7 @@ function happened(
     player.addEventListener(event, end(done), { once: true });
     player.addEventListener(
       'error',
-      end(() => fail(new TypeError('it cannot be played'))),
+      end(() => fail(new TypeError('cannot play the file'))),
       {
         once: true,
       },

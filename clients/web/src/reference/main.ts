@@ -12,9 +12,7 @@ async function open(): Promise<void> {
   document.body.append(header(), main);
   const answer = await fetch('/v1/openapi.json').catch(() => undefined);
   if (answer?.ok !== true) {
-    main.append(
-      element('p', { role: 'alert' }, 'The server does not answer. Load the page again.'),
-    );
+    main.append(element('p', { role: 'alert' }, 'Can’t reach the server. Reload the page.'));
     return;
   }
   const api = (await answer.json()) as OpenApi;
@@ -85,7 +83,7 @@ function account(): HTMLElement {
 
 function contents(tags: readonly string[]): HTMLElement {
   const links = tags.map((tag) => element('li', {}, element('a', { href: `#${tag}` }, tag)));
-  return element('nav', { 'aria-label': 'Parts of the API' }, element('ul', {}, ...links));
+  return element('nav', { 'aria-label': 'API sections' }, element('ul', {}, ...links));
 }
 
 function calls(
@@ -93,7 +91,7 @@ function calls(
   api: OpenApi,
 ): HTMLElement {
   const find = element('input', { type: 'search', id: 'find', placeholder: 'members, POST …' });
-  const label = element('label', { for: 'find' }, 'Find a call');
+  const label = element('label', { for: 'find' }, 'Search endpoints');
   const none = element('p', { class: 'muted', role: 'status' });
   const sections = groups.map(([tag, operations]) => {
     const views = operations.map((operation) => ({
@@ -112,12 +110,12 @@ function calls(
       section.hidden = left === 0;
       found += left;
     }
-    none.textContent = found === 0 ? 'No call has these words.' : '';
+    none.textContent = found === 0 ? 'No matching endpoints.' : '';
   });
   const intro = element(
     'p',
     { class: 'muted' },
-    'Sign in, open a call and send it: it happens on this server. Tools read the same from ',
+    'Sign in, open an endpoint and send a real request to this server. The OpenAPI document is at ',
     element('a', { href: '/v1/openapi.json' }, 'openapi.json'),
     '.',
   );

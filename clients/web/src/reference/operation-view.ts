@@ -41,7 +41,7 @@ function callForm(operation: Operation, document: OpenApi, session: PageSession)
     values: new Map([...inputs].map(([name, input]) => [name, input.value.trim()])),
     body: body.value,
   });
-  const curl = element('pre', { tabindex: '0', 'aria-label': 'The same with curl' });
+  const curl = element('pre', { tabindex: '0', 'aria-label': 'Equivalent curl command' });
   const showCurl = (): void => {
     curl.textContent = curlOf(requestOf(operation, filled()), location.origin, needsToken);
   };
@@ -125,10 +125,10 @@ async function send(
         element('strong', {}, status),
         ` in ${took} ms`,
       ),
-      element('pre', { tabindex: '0', 'aria-label': 'What the server answered' }, said),
+      element('pre', { tabindex: '0', 'aria-label': 'Response' }, said),
     ];
   } catch {
-    return [element('p', { class: 'status refused' }, 'The server cannot be reached.')];
+    return [element('p', { class: 'status refused' }, 'Can’t reach the server.')];
   }
 }
 

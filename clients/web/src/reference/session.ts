@@ -64,6 +64,6 @@ async function post(what: string, body: object): Promise<SignedIn> {
     body: JSON.stringify(body),
   });
   const said = (await answer.json()) as SignedIn & { readonly message?: string };
-  if (!answer.ok) throw new Error(said.message ?? `refused with ${answer.status}`);
+  if (!answer.ok) throw new Error(said.message ?? `HTTP ${answer.status}`);
   return said;
 }

@@ -69,5 +69,5 @@ async function exportLink(auth: Auth): Promise<string> {
   const response = await fetch('/v1/export', { method: 'POST', headers });
   const answer = (await response.json()) as { readonly url?: string };
   if (answer.url !== undefined) return answer.url;
-  throw Object.assign(new Error('no export'), answer);
+  throw Object.assign(new Error('export failed'), answer);
 }

@@ -11,7 +11,7 @@ const OURS = /^\/(service-worker|assets\/picture-worker-[\w-]+)\.js$/;
 
 const rules: Policy = {
   createScriptURL(path) {
-    if (!OURS.test(path)) throw new TypeError(`no script of ours: ${path}`);
+    if (!OURS.test(path)) throw new TypeError(`untrusted script: ${path}`);
     return path;
   },
 };

@@ -3,30 +3,30 @@
 {{- $problems := list -}}
 {{- $nodes := int .Values.nodes -}}
 {{- if not .Values.image.repository -}}
-{{- $problems = append $problems "image.repository is empty: build the Dockerfile, push the image, and name it here" -}}
+{{- $problems = append $problems "image.repository is empty: build the Dockerfile, push the image, and set its repository here" -}}
 {{- end -}}
 {{- if not .Values.keyFile.secret -}}
-{{- $problems = append $problems "keyFile.secret is empty: parley key create parley.key, then kubectl create secret generic parley-key --from-file=parley.key" -}}
+{{- $problems = append $problems "keyFile.secret is empty: run parley key create parley.key, then kubectl create secret generic parley-key --from-file=parley.key" -}}
 {{- end -}}
 {{- if eq $nodes 2 -}}
-{{- $problems = append $problems "nodes is 2, which stop as soon as either fails: take 1, or 3 and more" -}}
+{{- $problems = append $problems "nodes is 2, which cannot survive the failure of either node: use 1, or 3 or more" -}}
 {{- end -}}
 {{- if and (gt $nodes 1) (not .Values.postgres.secret) -}}
-{{- $problems = append $problems "postgres.secret is empty, but the nodes of a cluster share their accounts in one PostgreSQL" -}}
+{{- $problems = append $problems "postgres.secret is empty, but a cluster requires a shared PostgreSQL database for accounts" -}}
 {{- end -}}
 {{- if and .Values.ingress.enabled (not .Values.ingress.host) -}}
-{{- $problems = append $problems "ingress.host is empty: name the host that people open" -}}
+{{- $problems = append $problems "ingress.host is empty: set it to the host name that users open" -}}
 {{- end -}}
 {{- if and (ne .Values.service.type "ClusterIP") (not .Values.ingress.enabled) (not .Values.publicUrl) -}}
-{{- $problems = append $problems "publicUrl is empty: name the URL under which people reach the Service" -}}
+{{- $problems = append $problems "publicUrl is empty: set it to the URL where users reach the Service" -}}
 {{- end -}}
 {{- $own := dict
   "PARLEY_PUBLIC_URL" "use publicUrl" "PARLEY_TRUSTED_PROXIES" "use trustedProxies"
   "PARLEY_POSTGRES_URL" "use postgres.secret" "PARLEY_KEY_FILE" "use keyFile.secret"
   "PARLEY_DRAIN_DEADLINE_MS" "use stop.deadlineSeconds" "PARLEY_GRPC_HOST" "use grpc.enabled"
   "PARLEY_CLUSTER_NODES" "use nodes" "PARLEY_NODE_ID" "use nodes" "PARLEY_HTTP_PORT" "use service.port"
-  "PARLEY_HOST" "leave it out" "PARLEY_WS_PORT" "leave it out" "PARLEY_GRPC_PORT" "leave it out"
-  "PARLEY_DATA_DIR" "leave it out" -}}
+  "PARLEY_HOST" "remove it" "PARLEY_WS_PORT" "remove it" "PARLEY_GRPC_PORT" "remove it"
+  "PARLEY_DATA_DIR" "remove it" -}}
 {{- range $name, $_ := .Values.settings -}}
 {{- if hasKey $own $name -}}
 {{- $problems = append $problems (printf "settings.%s is set by the chart: %s" $name (get $own $name)) -}}
