@@ -56,7 +56,7 @@ describe('optional encryption in browsers', () => {
     await readsBoth(bob.page);
     await find(alice.page, 'secret');
     await alice.page.locator('[data-found]').waitFor();
-    await alice.page.getByText('The server still sees your search terms').waitFor();
+    await alice.page.getByText('Your search terms are still sent to the server').waitFor();
     await alice.page.keyboard.press('Escape');
 
     // The phone shows a QR code. The laptop prompts, and opens the link as a camera app would.

@@ -8,9 +8,9 @@ export const deEncryption: typeof enEncryption = {
   membersRead: 'Nur Gruppenmitglieder können diese Nachrichten lesen.',
   onlyYouRead: 'Nur du kannst diese Nachrichten lesen.',
   serverSees:
-    'Dein Server-Admin sieht weiterhin, wer wem schreibt, wann, wie viel und ob Dateien angehängt sind.',
+    'Dein Server-Admin sieht weiterhin, wem du wann schreibst, wie groß deine Nachrichten sind und ob sie Anhänge haben.',
   searchReachesServer:
-    'Verschlüsselte Nachrichten werden auf diesem Gerät durchsucht. Der Server sieht deine Suchbegriffe trotzdem, weil er nach Personen und unverschlüsselten Nachrichten sucht.',
+    'Verschlüsselte Nachrichten werden auf diesem Gerät durchsucht. Deine Suchbegriffe gehen trotzdem an den Server, um Personen und unverschlüsselte Nachrichten zu finden.',
   turnOnEncryption: 'Verschlüsselung aktivieren',
   askEncrypt: 'Ende-zu-Ende-Verschlüsselung aktivieren?',
   askEncryptMore:
@@ -35,7 +35,8 @@ export const deEncryption: typeof enEncryption = {
     `${name} hat ein Gerät, das verschlüsselte Nachrichten noch nicht lesen kann.`,
   plainByAge: 'Dieser Chat hat ohne Verschlüsselung begonnen.',
 
-  unlistedReader: 'Kann neue Nachrichten lesen, wird vom Server aber nicht als Mitglied geführt.',
+  unlistedReader:
+    'Kann neue Nachrichten lesen, steht aber nicht auf der Mitgliederliste des Servers.',
   formerReaders: 'Ehemalige Mitglieder, die frühere Nachrichten lesen konnten',
   encryptGroupNote:
     'Nur Mitglieder sehen den Gruppennamen und die Nachrichten. Gäste und Bots ohne Schlüssel können nicht beitreten. Das lässt sich später nicht ändern.',
@@ -50,7 +51,7 @@ export const deEncryption: typeof enEncryption = {
   askForwardOut: 'An einen unverschlüsselten Chat weiterleiten?',
   askForwardOutMore: 'Dein Server-Admin kann die Nachricht dort lesen.',
   reportSealedNote:
-    'Dein Server-Admin erhält deine Meldung und diese eine Nachricht, mit einem Nachweis, wer sie gesendet hat.',
+    'Dein Server-Admin erhält deine Meldung und nur diese Nachricht, mit einem Nachweis, wer sie gesendet hat.',
   encryptedDataNote:
     'Der Export enthält keine verschlüsselten Chats, weil der Server sie nicht lesen kann. Du kannst sie auf diesem Gerät ohne Anhänge speichern.',
   exportEncrypted: 'Verschlüsselte Chats speichern',
@@ -69,12 +70,12 @@ export const deEncryption: typeof enEncryption = {
   unlockWhy: 'Dieses Gerät muss verknüpft werden, bevor es verschlüsselte Chats nutzen kann.',
   codeOfThisDevice: 'Code dieses Geräts',
   linkSteps:
-    'Oder öffne dort Einstellungen → Verschlüsselung → Gerät verknüpfen und gib diesen Code ein:',
+    'Oder öffne auf deinem anderen Gerät Einstellungen → Verschlüsselung → Gerät verknüpfen und gib diesen Code ein:',
   waitingForDevice: 'Warten auf dein anderes Gerät…',
   noLinkedDevice:
-    'Keines deiner verknüpften Geräte ist angemeldet. Ein Gerät mit abgelaufener Sitzung hat deine Schlüssel noch: Melde dich dort an, um dieses zu verknüpfen.',
+    'Du bist auf allen verknüpften Geräten abgemeldet. Wenn auf einem davon nur die Sitzung abgelaufen ist, melde dich dort wieder an, um dieses Gerät zu verknüpfen.',
   resetWithoutCode:
-    'Du hast keinen Wiederherstellungscode. Wenn kein Gerät deine Schlüssel hat, setze die Verschlüsselung zurück, um neue Nachrichten zu lesen. Frühere verschlüsselte Nachrichten lassen sich nicht wiederherstellen.',
+    'Du hast keinen Wiederherstellungscode. Wenn du kein verknüpftes Gerät nutzen kannst, setze die Verschlüsselung zurück, um neue Nachrichten zu lesen. Frühere verschlüsselte Nachrichten lassen sich nicht wiederherstellen.',
   useRecoveryCode: 'Wiederherstellungscode eingeben',
   recoveryCodeHint:
     '24 Buchstaben und Ziffern. Leerzeichen sowie Groß- und Kleinschreibung spielen keine Rolle.',
@@ -91,7 +92,7 @@ export const deEncryption: typeof enEncryption = {
   recoveryMissing:
     'Wenn du alle Geräte verlierst, brauchst du einen Wiederherstellungscode, um deine verschlüsselten Nachrichten wiederherzustellen.',
   recoveryThere:
-    'Du hast einen Wiederherstellungscode. Wenn du einen neuen erstellst, wird er ungültig.',
+    'Du hast einen Wiederherstellungscode. Wenn du einen neuen erstellst, wird der alte ungültig.',
   makeRecoveryCode: 'Wiederherstellungscode erstellen',
   makeNewCode: 'Neuen Wiederherstellungscode erstellen',
   recoveryOnce:
@@ -112,9 +113,9 @@ export const deEncryption: typeof enEncryption = {
   askApproveMore:
     'Es kann danach alle deine verschlüsselten Chats lesen. Fahre nur fort, wenn es dein Gerät ist und du es vor dir hast.',
   noWaitingDevice:
-    'Keines deiner Geräte wartet mit diesem Code. Prüfe, ob beide dasselbe Konto nutzen, und scanne ihn erneut.',
+    'Kein Gerät wartet darauf, mit diesem Code verknüpft zu werden. Prüfe, ob beide Geräte dasselbe Konto nutzen, und scanne erneut.',
   cannotApproveHere:
-    'Dieser Browser ist nicht verknüpft und kann kein anderes Gerät bestätigen. Öffne dort, wo du Parley schon nutzt, Einstellungen → Verschlüsselung → Gerät verknüpfen und gib diesen Code ein:',
+    'Dieser Browser ist nicht verknüpft und kann kein anderes Gerät bestätigen. Öffne auf einem verknüpften Gerät Einstellungen → Verschlüsselung → Gerät verknüpfen und gib diesen Code ein:',
   otherDevices: 'Weitere Geräte',
   otherDevicesNote:
     'Jedes Gerät muss einmal verknüpft werden, bevor es deine verschlüsselten Chats lesen kann.',
@@ -129,7 +130,7 @@ export const deEncryption: typeof enEncryption = {
     'Um hier wieder verschlüsselte Chats zu lesen, brauchst du ein anderes verknüpftes Gerät oder deinen Wiederherstellungscode.',
   codeOfNewDevice: 'Oder gib den Code des neuen Geräts ein',
   enterOrScanCode:
-    'Wenn es dein Gerät ist, gib den dort angezeigten Code ein oder scanne seinen QR-Code mit der Kamera dieses Geräts. Wenn nicht, ändere dein Passwort.',
+    'Wenn du das warst, gib den Code ein, den das Gerät anzeigt, oder scanne seinen QR-Code mit deiner Kamera. Wenn nicht, ändere dein Passwort.',
   codeFromDevice: 'Code des neuen Geräts',
   letInNote:
     'Gib nur den Code eines eigenen Geräts ein. Es kann danach alle deine verschlüsselten Chats lesen.',
@@ -138,7 +139,7 @@ export const deEncryption: typeof enEncryption = {
   noSuchDevice: 'Dieser Code passt zu keinem deiner Geräte. Prüfe ihn und versuche es erneut.',
   signedOutWithKeys: 'Abgemeldet. Hat möglicherweise noch deine Schlüssel.',
   signedOutWithKeysNote:
-    'Ein Gerät löscht seine Schlüssel, wenn du dich darauf abmeldest. Endet die Sitzung anders, behält es sie. Parley kann das nicht unterscheiden. Entferne deshalb Geräte, die du nicht mehr hast.',
+    'Ein abgemeldetes Gerät kann deine Schlüssel noch haben, wenn du dich nicht direkt darauf abgemeldet hast. Entferne Geräte, die du nicht mehr hast.',
   removeKeyHolder: 'Entfernen',
   removeKeyHolderNamed: (name) => `${name} entfernen`,
   otherDevicesRemoved:

@@ -9,7 +9,7 @@ export const dePrivacy: typeof enPrivacy = {
     'Das lässt sich nicht rückgängig machen.',
   ],
   whatOfMessages: 'Deine gesendeten Nachrichten',
-  messagesOfDeleted: { keep: 'Anonym behalten', delete: 'Löschen' },
+  messagesOfDeleted: { keep: 'Ohne meinen Namen behalten', delete: 'Löschen' },
   copyFirst: 'Du möchtest eine Kopie deiner Daten? Exportiere sie vorher:',
   deleteAccount: 'Konto endgültig löschen',
   deletingAccount: 'Wird gelöscht…',

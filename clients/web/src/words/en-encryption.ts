@@ -8,9 +8,9 @@ export const enEncryption = {
   membersRead: 'Only group members can read these messages.',
   onlyYouRead: 'Only you can read these messages.',
   serverSees:
-    'Your server admin can still see who messages whom, when, how much, and whether files are attached.',
+    'Your server admin can still see who you message and when, how large your messages are, and whether they have attachments.',
   searchReachesServer:
-    'Encrypted messages are searched on this device. The server still sees your search terms, because it searches people and unencrypted messages.',
+    'Encrypted messages are searched on this device. Your search terms are still sent to the server to find people and unencrypted messages.',
   turnOnEncryption: 'Turn on encryption',
   askEncrypt: 'Turn on end-to-end encryption?',
   askEncryptMore:
@@ -26,7 +26,7 @@ export const enEncryption = {
   tooLargeToEncrypt: (max: string) =>
     `This group is too large. An encrypted group can have up to ${max} members.`,
   encryptedFromStart:
-    'This chat will be encrypted from the first message if all your devices and theirs support it.',
+    'This chat will be encrypted from the first message if everyone’s devices support it.',
   serverReads: 'Your server admin can read messages in this chat.',
   plainByServer: 'Encryption isn’t available on this server.',
   plainByYou:
@@ -35,7 +35,7 @@ export const enEncryption = {
   plainByAge: 'This chat started without encryption.',
 
   // Groups
-  unlistedReader: 'Can read new messages, but isn’t listed as a member by the server.',
+  unlistedReader: 'Can read new messages, but isn’t on the server’s member list.',
   formerReaders: 'Former members who could read earlier messages',
   encryptGroupNote:
     'Only members can see the group’s name and messages. Guests and bots without encryption keys can’t join. You can’t change this later.',
@@ -50,7 +50,7 @@ export const enEncryption = {
   askForwardOut: 'Forward to an unencrypted chat?',
   askForwardOutMore: 'Your server admin will be able to read it.',
   reportSealedNote:
-    'Your server admin receives your report and this one message, with proof of who sent it.',
+    'Your server admin will receive your report and only this message, with proof of who sent it.',
   encryptedDataNote:
     'The export doesn’t include encrypted chats because the server can’t read them. You can save them from this device, without attachments.',
   exportEncrypted: 'Save encrypted chats',
@@ -69,12 +69,13 @@ export const enEncryption = {
   unlockTitle: 'Link this device',
   unlockWhy: 'This device must be linked before it can use encrypted chats.',
   codeOfThisDevice: 'This device’s code',
-  linkSteps: 'Or, on that device, open Settings → Encryption → Link a device and enter this code:',
+  linkSteps:
+    'Or, on your other device, open Settings → Encryption → Link a device and enter this code:',
   waitingForDevice: 'Waiting for your other device…',
   noLinkedDevice:
-    'None of your linked devices is signed in. A device whose session expired still has your keys: sign in there to link this one.',
+    'You’re signed out on all your linked devices. If your session expired on one of them, sign in there again to link this one.',
   resetWithoutCode:
-    'You have no recovery code. If no device has your keys, reset encryption to read new messages. Earlier encrypted messages can’t be recovered.',
+    'You don’t have a recovery code. If you can’t use a linked device, reset encryption to read new messages. Earlier encrypted messages can’t be recovered.',
   useRecoveryCode: 'Use recovery code',
   recoveryCodeHint: '24 letters and digits. Spaces and capitalization don’t matter.',
   wrongRecoveryCode: 'Incorrect recovery code. Check it and try again.',
@@ -90,7 +91,8 @@ export const enEncryption = {
     'You can turn on end-to-end encryption in the details of a chat. Encryption is in beta and has not been independently audited.',
   recoveryMissing:
     'If you lose all your devices, you need a recovery code to restore your encrypted messages.',
-  recoveryThere: 'You have a recovery code. Creating a new one invalidates it.',
+  recoveryThere:
+    'You have a recovery code. If you create a new one, the old one will stop working.',
   makeRecoveryCode: 'Create a recovery code',
   makeNewCode: 'Create a new recovery code',
   recoveryOnce:
@@ -111,9 +113,9 @@ export const enEncryption = {
   askApproveMore:
     'It will be able to read all your encrypted chats. Only continue if it’s your device and you have it in front of you.',
   noWaitingDevice:
-    'None of your devices is waiting with this code. Check that both use the same account, then scan it again.',
+    'No device is waiting to be linked with this code. Make sure both devices use the same account, then scan again.',
   cannotApproveHere:
-    'This browser isn’t linked, so it can’t approve another device. Where you already use Parley, open Settings → Encryption → Link a device and enter this code:',
+    'This browser isn’t linked, so it can’t approve another device. On a linked device, open Settings → Encryption → Link a device and enter this code:',
   otherDevices: 'Other devices',
   otherDevicesNote: 'Each device must be linked once before it can read your encrypted chats.',
   askSignOutEndsCode: 'Sign out and invalidate your recovery code?',
@@ -127,16 +129,16 @@ export const enEncryption = {
     'To read encrypted chats here again, you’ll need another linked device or your recovery code.',
   codeOfNewDevice: 'Or enter the code from the new device',
   enterOrScanCode:
-    'If it’s your device, enter the code that it shows, or scan its QR code with this device’s camera. If it isn’t, change your password.',
+    'If this was you, enter the code shown on that device, or scan its QR code with your camera. If it wasn’t you, change your password.',
   codeFromDevice: 'Code from the new device',
   letInNote:
-    'Only enter a code from your own device. It will be able to read all your encrypted chats.',
+    'Only enter a code from your own device. That device will be able to read all your encrypted chats.',
   letItIn: 'Link device',
   deviceIsIn: 'Device linked.',
   noSuchDevice: 'This code doesn’t match any of your devices. Check it and try again.',
   signedOutWithKeys: 'Signed out. May still have your encryption keys.',
   signedOutWithKeysNote:
-    'A device deletes its keys when you sign out on it, but keeps them if its session ends another way. Parley can’t tell which happened, so remove any device that you no longer have.',
+    'A signed-out device may still have your keys unless you signed out on the device itself. Remove any device you no longer have.',
   removeKeyHolder: 'Remove',
   removeKeyHolderNamed: (name: string) => `Remove ${name}`,
   otherDevicesRemoved:

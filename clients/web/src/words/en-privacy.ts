@@ -7,7 +7,7 @@ export const enPrivacy = {
     'This can’t be undone.',
   ],
   whatOfMessages: 'Messages you’ve sent',
-  messagesOfDeleted: { keep: 'Keep anonymously', delete: 'Delete' },
+  messagesOfDeleted: { keep: 'Keep without my name', delete: 'Delete' },
   copyFirst: 'Want a copy of your data? Export it first:',
   deleteAccount: 'Delete account permanently',
   deletingAccount: 'Deleting…',
