@@ -183,7 +183,7 @@ describe('the summary of an import', () => {
       'members that the export does not describe: ghost',
       'messages with the unknown field "reactions.users": a.jsonl:5',
       'messages with the unknown field "reply_to": a.jsonl:5',
-      'people who get a different username: 田中 → user',
+      'users who get a different username: 田中 → user',
     ]);
     assert.equal(report.isComplete, true);
   });

@@ -16,10 +16,7 @@ export function renditionFileOf(
 }
 
 export function unknownMedia(): ParleyError {
-  return new ParleyError(
-    'MEDIA_UNKNOWN',
-    'the file does not exist, or you do not have access to it',
-  );
+  return new ParleyError('MEDIA_UNKNOWN', 'file not found');
 }
 
 export function keyOf(mediaId: string): string {
