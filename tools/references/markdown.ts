@@ -23,7 +23,7 @@ export function code(text: string): string {
 }
 
 /** Returns a link to the heading `title` on the same page. */
-export function linkToHeading(title: string, label = title): string {
+export function linkToHeading(title: string, label: string = title): string {
   return `[${label}](#${title.toLowerCase().replaceAll('.', '').replaceAll(' ', '-')})`;
 }
 
