@@ -1,10 +1,10 @@
 /** Shared helpers for operator commands: settings, the server connection, and paginated lists. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, type Command } from 'commander';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { withAdmin } from '../server/admin/admin-client.ts';
-import { loadConfig, type Config } from '../server/config.ts';
-import { settingsBeside } from '../server/settings-file.ts';
+import { loadConfig, type Config } from '../server/config/config.ts';
+import { settingsBeside } from '../server/config/settings-file.ts';
 import { json, out, say } from './output.ts';
 
 export interface JsonOption {

@@ -1,7 +1,7 @@
 /** `parley audit …`: shows the audit log. */
 import { once } from 'node:events';
 import { Command, Option } from 'commander';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { ask, listAll, listCommand, tell, timeIn, withJson } from './asking.ts';
 import type { JsonOption, ListOptions } from './asking.ts';
 import { json, out, say, secondOf, table } from './output.ts';

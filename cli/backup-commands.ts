@@ -10,8 +10,8 @@ import { BackupSchema } from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { BackupStore } from '../services/backup/backup-store.ts';
 import type { Backup, BackupTest } from '../services/backup/contract.ts';
 import { withKey } from '../services/backup/place-of.ts';
-import type { Config } from '../server/config.ts';
-import { createLogger } from '../server/log.ts';
+import type { Config } from '../server/config/config.ts';
+import { createLogger } from '../server/monitoring/log.ts';
 import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
 import { counted, momentOf, out, say, sizeOf, table } from './output.ts';
 import { Progress } from './progress.ts';
@@ -98,7 +98,7 @@ function done(command: Command, given: string, act: 'make' | 'test'): Promise<Do
 
 async function doneHere(command: Command, given: string, act: 'make' | 'test'): Promise<Done> {
   const { config, backups } = await opened(command, given);
-  const { shapeOf } = await import('../server/backup/backup-work.ts');
+  const { shapeOf } = await import('../services/backup/backup-work.ts');
   const bar = new Bar();
   const progress = bar.show;
   const shaped = (backup: Backup, tested?: BackupTest): Done => {
@@ -107,10 +107,10 @@ async function doneHere(command: Command, given: string, act: 'make' | 'test'): 
     return { backup: codec.decode(codec.encode(shapeOf(backup, tested))), place: backups.label };
   };
   if (act === 'make') {
-    const { makeBackup } = await import('../server/backup/make-backup.ts');
+    const { makeBackup } = await import('../services/backup/make-backup.ts');
     return shaped(await makeBackup({ config, backups, progress }));
   }
-  const { testBackup } = await import('../server/backup/test-backup.ts');
+  const { testBackup } = await import('../services/backup/test-backup.ts');
   const log = createLogger(config.logLevel, 'backup');
   const { backup, test: tested } = await testBackup({ config, backups, log, progress });
   return shaped(backup, tested);
@@ -153,8 +153,8 @@ async function listed(
     });
     if (told !== undefined && told.place !== '') return told;
   }
-  const { openBackups } = await import('../server/backup/open-backups.ts');
-  const { shapeOf } = await import('../server/backup/backup-work.ts');
+  const { openBackups } = await import('../services/backup/open-backups.ts');
+  const { shapeOf } = await import('../services/backup/backup-work.ts');
   const backups = await openBackups(settingsOf(command), given, false);
   const { backups: found, damaged } = await backups.all();
   for (const name of damaged) say(`${backups.label}/${name} is damaged or has been modified.`);
@@ -180,7 +180,7 @@ export function restoreCommand(): Command {
     );
   return withJson(command).action(async (place: string, options: RestoreOptions) => {
     const { config, backups } = await opened(command, place);
-    const { restoreBackup } = await import('../server/backup/restore.ts');
+    const { restoreBackup } = await import('../services/backup/restore.ts');
     const bar = new Bar();
     const log = createLogger(config.logLevel, 'restore');
     const restored = await restoreBackup({
@@ -216,7 +216,7 @@ async function opened(
   place: string,
 ): Promise<{ readonly config: Config; readonly backups: BackupStore }> {
   const config = settingsOf(command);
-  const { openBackups } = await import('../server/backup/open-backups.ts');
+  const { openBackups } = await import('../services/backup/open-backups.ts');
   // Lower the priority so that user traffic comes first.
   setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
   return { config, backups: await openBackups(config, place) };

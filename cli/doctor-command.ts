@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { toParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { ServerStatus } from '../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { ask, tell, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
 import { findingsOf, notRunning, ofBackups, type Finding } from './findings.ts';

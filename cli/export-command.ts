@@ -4,7 +4,7 @@ import { rename, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { ask } from './asking.ts';
 import { checkWritable } from './output-file.ts';
 import { say, sizeOf } from './output.ts';

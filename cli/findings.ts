@@ -8,7 +8,7 @@ import type {
 } from '../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { ListBackupsResponse } from '../proto/gen/parley/admin/v1/backup_pb.ts';
 import { REPLICAS_UNSAID } from '../server/admin/cluster-view.ts';
-import { CUT_OFF } from '../server/ops-page.ts';
+import { CUT_OFF } from '../server/monitoring/ops-page.ts';
 import { momentOf, sizeOf } from './output.ts';
 
 export interface Finding {

@@ -1,6 +1,6 @@
 /** `parley group …`: lists groups and their members. */
 import { Command } from 'commander';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { ask, tell, withJson, type JsonOption } from './asking.ts';
 import { dayOf, minuteOf, out, say, shown, table } from './output.ts';
 

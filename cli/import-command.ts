@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
-import type { ImportLimits } from '../server/history/dry-run-port.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import type { ImportLimits } from '../services/history/dry-run-port.ts';
 import { openArchive } from '../services/history/archive.ts';
 import type { ImportPort } from '../services/history/import-port.ts';
 import { ImportReport } from '../services/history/import-report.ts';
@@ -112,7 +112,7 @@ async function dryRun(
   input: Input,
   { existing, configured }: ImportOptions & { readonly configured: ImportLimits },
 ): Promise<readonly ImportedUser[]> {
-  const { DryRunPort } = await import('../server/history/dry-run-port.ts');
+  const { DryRunPort } = await import('../services/history/dry-run-port.ts');
   const { running } = await admin.getStatus({});
   if (running)
     await checkServer(admin, input, existing).catch((thrown: unknown) => {

@@ -1,7 +1,7 @@
 /** `parley join <code>`: adds this machine to a running cluster as a node. */
 import { existsSync } from 'node:fs';
 import { Command } from 'commander';
-import { REAL_CLOCK } from '../server/real-time.ts';
+import { REAL_CLOCK } from '../services/system/real-time.ts';
 import { settingsOf } from './asking.ts';
 import { say } from './output.ts';
 

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
-import { REAL_RANDOM } from '../server/real-time.ts';
+import { REAL_RANDOM } from '../services/system/real-time.ts';
 import { say } from './output.ts';
 
 export function keyCommand(): Command {

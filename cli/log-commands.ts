@@ -4,8 +4,8 @@ import { Command } from 'commander';
 import { ParleyError } from '../core/errors.ts';
 import type { Plain } from '../proto/codec.ts';
 import type { Logs, NodeLogs } from '../proto/gen/parley/admin/v1/logs_pb.ts';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
-import { cleartextWarning } from '../server/cleartext-warnings.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
+import { cleartextWarning } from '../server/config/cleartext-warnings.ts';
 import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
 import { out, say, table } from './output.ts';
 

@@ -1,6 +1,6 @@
 /** Defines the `parley` program and its commands. docs/reference/cli.md is generated from it. */
 import { Command } from 'commander';
-import { programVersion } from '../server/version.ts';
+import { programVersion } from '../server/monitoring/version.ts';
 import { auditCommand } from './audit-commands.ts';
 import { backupCommand, restoreCommand } from './backup-commands.ts';
 import { botCommand } from './bot-commands.ts';
@@ -59,7 +59,7 @@ function clusterCommand(): Command {
     'cluster',
     'run a three-node cluster on this machine, or a larger one with --nodes 5',
     async () => {
-      const { runCluster } = await import('../server/local-cluster/local-cluster.ts');
+      const { runCluster } = await import('../server/local-cluster.ts');
       return runCluster;
     },
   );

@@ -1,6 +1,6 @@
 /** `parley recover`. */
 import { Command, InvalidArgumentError } from 'commander';
-import { createLogger } from '../server/log.ts';
+import { createLogger } from '../server/monitoring/log.ts';
 import { settingsOf, tell, withJson, type JsonOption } from './asking.ts';
 import { say } from './output.ts';
 
@@ -31,7 +31,7 @@ export function recoverCommand(): Command {
     );
   return withJson(command).action(async (options: RecoverOptions) => {
     const config = settingsOf(command);
-    const { mustNameNoEngine, recoverNode } = await import('../server/recover.ts');
+    const { mustNameNoEngine, recoverNode } = await import('../server/cluster/recover.ts');
     mustNameNoEngine(config);
     const answer = await recoverNode(config, {
       isForced: options.force === true,

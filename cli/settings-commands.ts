@@ -1,6 +1,6 @@
 /** `parley settings …`: shows the current settings and changes them without a restart. */
 import { Command } from 'commander';
-import type { AdminCalls } from '../server/admin/admin-calls.ts';
+import type { AdminCalls } from '../services/admin/admin-calls.ts';
 import { ask, tell, withJson } from './asking.ts';
 import type { JsonOption } from './asking.ts';
 import { momentOf, out, say, table } from './output.ts';

@@ -254,7 +254,7 @@ function copy(): Command {
     'copy all accounts of a stopped server to the empty database at PARLEY_POSTGRES_URL',
   );
   return withJson(command).action(async (options: JsonOption) => {
-    const { copyEmbeddedAccounts } = await import('../server/accounts.ts');
+    const { copyEmbeddedAccounts } = await import('../server/accounts/accounts.ts');
     const users = await copyEmbeddedAccounts(settingsOf(command));
     tell(options, { users }, () =>
       say(

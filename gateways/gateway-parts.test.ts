@@ -7,7 +7,7 @@ import { KnownUsers } from './known-users.ts';
 import { SILENT } from '../core/observe.ts';
 import { Origins } from './origins.ts';
 import { RequestRate } from './request-rate.ts';
-import { REAL_TIMERS } from '../server/real-time.ts';
+import { REAL_TIMERS } from '../services/system/real-time.ts';
 import { Batch } from './wire.ts';
 import { Wheel } from './wheel.ts';
 

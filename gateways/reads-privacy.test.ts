@@ -4,7 +4,7 @@ import { decodeCommand, encodeCommand } from '../core/command-codec.ts';
 import { COMMAND_KIND } from '../core/command.ts';
 import { encodeId, newRawId } from '../core/ids.ts';
 import { ReadsPrivacy } from './reads-privacy.ts';
-import { REAL_TIMERS } from '../server/real-time.ts';
+import { REAL_TIMERS } from '../services/system/real-time.ts';
 
 const [ann, bob] = [newRawId(1), newRawId(2)];
 

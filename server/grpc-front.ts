@@ -11,13 +11,13 @@ import { RequestRate } from '../gateways/request-rate.ts';
 import type { Stores } from '../gateways/stores.ts';
 import { TokenAttempts } from '../gateways/token-attempts.ts';
 import type { IdentityService } from '../services/identity/contract.ts';
-import { BrokerReader } from './broker-reader.ts';
-import type { Config } from './config-table.ts';
-import { IdentityGateway, rawOf, userIdsOf } from './identity-port.ts';
-import { MainStores, type MainStoresParts } from './main-stores.ts';
-import { REAL_CLOCK, REAL_TIMERS } from './real-time.ts';
-import { sendingParts } from './sending-parts.ts';
-import { startTelemetry } from './telemetry.ts';
+import { BrokerReader } from './broker-client/broker-reader.ts';
+import type { Config } from './config/config-table.ts';
+import { IdentityGateway, rawOf, userIdsOf } from './accounts/identity-port.ts';
+import { MainStores, type MainStoresParts } from './broker-client/main-stores.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../services/system/real-time.ts';
+import { sendingParts } from './broker-client/sending-parts.ts';
+import { startTelemetry } from './monitoring/telemetry.ts';
 
 interface GrpcFrontParts extends MainStoresParts {
   readonly config: Config;

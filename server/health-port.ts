@@ -6,11 +6,11 @@ import { HttpEdge } from '../gateways/http/http-edge.ts';
 import { listenerOf } from '../gateways/http/node-http.ts';
 import { addressOf, listenOn } from '../gateways/listening.ts';
 import { Origins } from '../gateways/origins.ts';
-import type { Config } from './config-table.ts';
-import { OpsPages, type OpsSources } from './ops-page.ts';
-import { REAL_CLOCK } from './real-time.ts';
+import type { Config } from './config/config-table.ts';
+import { OpsPages, type OpsSources } from './monitoring/ops-page.ts';
+import { REAL_CLOCK } from '../services/system/real-time.ts';
 import { HTTP_LISTENER } from './threads/edge.ts';
-import { reachable } from './web-socket-url.ts';
+import { reachable } from './threads/web-socket-url.ts';
 
 interface HealthPortParts extends OpsSources {
   readonly config: Config;

@@ -8,11 +8,11 @@ import { readFileSync } from 'node:fs';
 import { ParleyError } from '../core/errors.ts';
 import { InvariantViolation } from '../core/invariant.ts';
 import type { Logger } from '../core/observe.ts';
-import { cleartextWarnings } from './cleartext-warnings.ts';
-import { configCommand, loadConfig, type Config, type ConfigOrigins } from './config.ts';
-import { createLogger } from './log.ts';
+import { cleartextWarnings } from './config/cleartext-warnings.ts';
+import { configCommand, loadConfig, type Config, type ConfigOrigins } from './config/config.ts';
+import { createLogger } from './monitoring/log.ts';
 import { ParleyNode } from './node.ts';
-import { settingsBeside } from './settings-file.ts';
+import { settingsBeside } from './config/settings-file.ts';
 
 /** The service that the process runs. */
 export interface Service {

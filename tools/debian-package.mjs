@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { runnableBinaries } from '../server/postgres-binaries.ts';
+import { runnableBinaries } from '../server/postgres/postgres-binaries.ts';
 import { NODE_BROUGHT } from './node-version.mjs';
 import { NPM, npmEnvironment } from './npm.mjs';
 import { ROOT } from './setup.mjs';

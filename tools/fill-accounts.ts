@@ -4,9 +4,9 @@
  * encrypted names, a device, a session and an audit log entry. It is not possible to sign in to these accounts.
  */
 import { encodeId, encodeUuid, newRawId } from '../core/ids.ts';
-import { databaseOf, keyWrapOf } from '../server/accounts.ts';
-import { loadConfig } from '../server/config.ts';
-import { REAL_RANDOM } from '../server/real-time.ts';
+import { databaseOf, keyWrapOf } from '../server/accounts/accounts.ts';
+import { loadConfig } from '../server/config/config.ts';
+import { REAL_RANDOM } from '../services/system/real-time.ts';
 import { PgAuditStore } from '../services/audit/pg-audit-store.ts';
 import { Database } from '../services/database/database.ts';
 import { sealedForm } from '../services/identity/adapters/names-form.ts';

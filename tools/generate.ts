@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { getOption } from '@bufbuild/protobuf';
 import { reasons, type ReasonRule } from '../proto/gen/parley/v1/options_pb.ts';
-import { configDocument } from '../server/config-document.ts';
+import { configDocument } from '../server/config/config-document.ts';
 import { apiTextsModule } from './api-texts.ts';
 import { cliDocument } from './references/cli.ts';
 import { metricsDocument } from './references/metrics.ts';

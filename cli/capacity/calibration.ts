@@ -1,6 +1,6 @@
 /** The real runs on one, two and three nodes from which costs are derived. */
 import { availableParallelism, cpus } from 'node:os';
-import { CONFIG_TABLE } from '../../server/config-table.ts';
+import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import { busyShareOf, type Run, type Runs } from './fit.ts';
 import { USUAL_HABITS } from './habits.ts';
 import { withTrial, type Step } from './trial.ts';

@@ -1,5 +1,5 @@
 /** Assumptions about user behavior, memory and disk. They are printed in both of the command's reports. */
-import { KIB, MIB, GIB } from '../../server/units.ts';
+import { KIB, MIB, GIB } from '../../core/units.ts';
 
 /** The work that a message triggers. */
 export interface Mix {

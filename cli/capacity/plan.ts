@@ -3,7 +3,7 @@
  * support that many users.
  */
 import { SHARDS_MAX } from '../../broker/placement/shard-map.ts';
-import { CONFIG_TABLE } from '../../server/config-table.ts';
+import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 import { coresFor, longestTurnMs, waitsOn, type Costs } from './costs.ts';
 import { rounded } from './fit.ts';
 import {

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../../core/errors.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { CONFIG_TABLE } from '../../server/config-table.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
+import { CONFIG_TABLE } from '../../server/config/config-table.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
 import { LOOPBACK, nodePorts, type NodePorts } from '../../server/local-cluster/node-ports.ts';
 import { NodeProcess } from '../../server/local-cluster/node-process.ts';
-import { postgresProcessesOn } from '../../server/postmaster.ts';
-import { REAL_RANDOM } from '../../server/real-time.ts';
-import { THREAD_TIME } from '../../server/thread-time.ts';
+import { postgresProcessesOn } from '../../server/postgres/postmaster.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { THREAD_TIME } from '../../server/monitoring/thread-time.ts';
 import type { Shape } from './traffic.ts';
 import { THREADS, byPart, sumOf, type Part } from './work.ts';
 

@@ -6,7 +6,7 @@
  * spread over more Links.
  */
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
-import { CONNECTION_SETTINGS } from '../../server/connection-settings.ts';
+import { CONNECTION_SETTINGS } from '../../server/config/connection-settings.ts';
 import type { Shape, StoreTraffic, Traffic } from './traffic.ts';
 
 /** A node has one of each thread, so each can use at most one core. `nodes` runs the Links to other nodes. */

@@ -12,7 +12,7 @@ import { afterEach, beforeEach, describe, it } from 'mocha';
 import { WebSocket } from 'ws';
 import { SILENT } from '../../core/observe.ts';
 import { nodeCertificates } from '../../server/links/node-certificates.ts';
-import { REAL_CLOCK } from '../../server/real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { ListeningHouse } from '../testing/listening-house.ts';
 import { TlsCertificate } from './tls-certificate.ts';
 

@@ -1,6 +1,6 @@
 /** Test helper: all transports of the live protocol on a single gateway. */
 import { SILENT } from '../../core/observe.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { EdgePort } from '../http/edge-port.ts';
 import { HttpEdge } from '../http/http-edge.ts';
 import { LongPoll } from '../long-poll/long-poll.ts';

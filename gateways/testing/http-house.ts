@@ -1,6 +1,6 @@
 /** Test helper: the HTTP edge on top of a running gateway, with requests that do not need a port. */
 import { SILENT } from '../../core/observe.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { ConnectService } from '../connect/connect-service.ts';
 import { Admission } from '../http/admission.ts';
 import type { HttpResponse } from '../http/exchange.ts';

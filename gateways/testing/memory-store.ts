@@ -7,7 +7,7 @@ import { TestNode } from '../../broker/runtime/testing/test-node.ts';
 import { queryHandlerOf } from '../../broker/service/query-service.ts';
 import { renderConversation } from '../../broker/service/render.ts';
 import { SILENT } from '../../core/observe.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 
 export const STORE_SHARDS = 4;
 

@@ -8,7 +8,7 @@ import { Origins } from '../origins.ts';
 import type { MessageJudge } from '../ports.ts';
 import { type ConnectionLimits } from '../api/limits.ts';
 import { DEFAULT_LIMITS } from './default-limits.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 import { TestBroker } from './test-broker.ts';
 import { WHOLE_INDEX } from './whole-index.ts';

@@ -6,7 +6,7 @@ import { groupConversationRaw, newRawId } from '../../core/ids.ts';
 import type { Link } from '../../core/link.ts';
 import { SILENT } from '../../core/observe.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Stores } from '../stores.ts';
 import { MEMORY_STORE, STORE_SHARDS } from './memory-store.ts';
 

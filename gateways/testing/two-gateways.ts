@@ -1,7 +1,7 @@
 /** Test helper: a second gateway that receives requests from the first gateway's clients. */
 import type { Link } from '../../core/link.ts';
 import { MemoryLink } from '../../core/testing/memory-link.ts';
-import { REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Guests } from '../sessions/guests.ts';
 import { SessionsElsewhere } from '../sessions/sessions-elsewhere.ts';
 import { startCarriers, type AllCarriers } from './carriers.ts';

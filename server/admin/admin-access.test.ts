@@ -8,7 +8,11 @@ import type { OperatorCall } from '../../gateways/ports.ts';
 import type { Act } from '../../services/audit/contract.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import type { ServiceToken } from '../../services/identity/contract.ts';
-import { ADMIN_METHODS, requestCodec, type AdminHandlers } from './admin-calls.ts';
+import {
+  ADMIN_METHODS,
+  requestCodec,
+  type AdminHandlers,
+} from '../../services/admin/admin-calls.ts';
 import { AdminDesk } from './admin-desk.ts';
 import { Operators } from './operators.ts';
 

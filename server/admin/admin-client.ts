@@ -8,17 +8,17 @@ import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import { codeOf, ParleyError } from '../../core/errors.ts';
 import { SILENT } from '../../core/observe.ts';
 import { refusalOf } from '../../gateways/grpc/grpc-calls.ts';
-import type { OpenAdministration } from '../accounts.ts';
-import { configNames, settingsIn, type ConfigOrigins } from '../config.ts';
-import type { Config } from '../config-table.ts';
+import type { OpenAdministration } from '../accounts/accounts.ts';
+import { configNames, settingsIn, type ConfigOrigins } from '../config/config.ts';
+import type { Config } from '../config/config-table.ts';
 import { LiveSettings } from '../live/live-settings.ts';
-import { REAL_CLOCK } from '../real-time.ts';
-import { callsVia, type AdminCalls } from './admin-calls.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { callsVia, type AdminCalls } from '../../services/admin/admin-calls.ts';
 import { AdminDesk } from './admin-desk.ts';
 import { adminSocketOf } from './admin-server.ts';
 import { adminHandlers } from './admin-service.ts';
 import { noCluster } from './cluster-service.ts';
-import { callMethod, isUnknownMethod } from './admin-wire.ts';
+import { callMethod, isUnknownMethod } from '../links/admin-wire.ts';
 import { clusterHint, nodeDirectoriesIn } from './local-nodes.ts';
 import { operatorName, systemUser } from './operator-name.ts';
 import { OwnAudit } from './own-audit.ts';
@@ -61,7 +61,7 @@ async function inThisProcess<T>(
   // loaded if a server is running.
   const accounts = (): Promise<OpenAdministration> => {
     refuseNewDirectory(config);
-    open ??= import('../accounts.ts').then((module) => module.openAdministration(config));
+    open ??= import('../accounts/accounts.ts').then((module) => module.openAdministration(config));
     return open;
   };
   const administration = async (): Promise<OpenAdministration['administration']> =>

@@ -11,7 +11,12 @@ import { refusalOf } from '../../gateways/grpc/grpc-calls.ts';
 import type { Act, ActDetails, AuditLog } from '../../services/audit/contract.ts';
 import { Repeats } from '../../services/audit/repeats.ts';
 import type { Administration } from '../../services/identity/administration.ts';
-import { answerCall, answerCodec, requestCodec, type AdminHandlers } from './admin-calls.ts';
+import {
+  answerCall,
+  answerCodec,
+  requestCodec,
+  type AdminHandlers,
+} from '../../services/admin/admin-calls.ts';
 import { actOf, ruleOf, type AdminRule } from './admin-rules.ts';
 
 /** The caller's identity. */

@@ -7,7 +7,7 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type { AdminService } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { toldChange } from '../live/live-settings.ts';
-import { shownLogUrl } from '../open-log-engine.ts';
+import { shownLogUrl } from '../storage/open-log-engine.ts';
 
 export interface AdminRule<Field extends string = string> {
   /**

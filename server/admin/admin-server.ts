@@ -5,8 +5,8 @@
 import { chmodSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
-import { ADMIN_METHODS } from './admin-calls.ts';
-import { addMethods, type AnswerCall } from './admin-wire.ts';
+import { ADMIN_METHODS } from '../../services/admin/admin-calls.ts';
+import { addMethods, type AnswerCall } from '../links/admin-wire.ts';
 import { withSocketPath } from './socket-path.ts';
 
 const SOCKET = 'admin.sock';

@@ -6,7 +6,7 @@ import type { AuditStore } from '../../services/audit/contract.ts';
 import type { Administration, ReportRecord } from '../../services/identity/administration.ts';
 import type { ReportAct } from '../../services/identity/report-store.ts';
 import { urlFault } from '../../services/outside/public-address.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import { auditHandlers } from './audit-service.ts';
 import { peopleHandlers } from './people-service.ts';

@@ -3,7 +3,7 @@ import { decodeId, decodeUuid, type UserId } from '../../core/ids.ts';
 import { ParleyError } from '../../core/errors.ts';
 import type { AuditEntry, AuditStore } from '../../services/audit/contract.ts';
 import type { Administration } from '../../services/identity/administration.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 interface AuditServiceParts {
   /** Both reject while the accounts are unavailable. */

@@ -10,10 +10,10 @@ import {
   NodeReportSchema,
   NodeStateSchema,
 } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
-import type { Config } from '../config-table.ts';
+import type { Config } from '../config/config-table.ts';
 import { defaultConfig } from '../testing/default-config.ts';
 import { ClusterService, type ClusterServiceParts } from './cluster-service.ts';
-import { NODE_METHODS } from './node-methods.ts';
+import { NODE_METHODS } from '../links/node-methods.ts';
 
 /** The last field number of NodeState in the first version that supported clustering. */
 const LAST_FIELD_BEFORE = 15;

@@ -21,19 +21,24 @@ import type { Trouble } from '../../proto/gen/parley/admin/v1/troubles_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
 import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
-import { identityOf, type Cluster } from '../cluster.ts';
-import { brokerNodes, clusterAddresses, hasRole, toldRoles } from '../config.ts';
-import type { LiveConnection } from '../live-people.ts';
-import type { Config, Role } from '../config-table.ts';
+import { identityOf, type Cluster } from '../storage/cluster.ts';
+import { brokerNodes, clusterAddresses, hasRole, toldRoles } from '../config/config.ts';
+import type { LiveConnection } from '../../services/push/live-people.ts';
+import type { Config, Role } from '../config/config-table.ts';
 import type { GatewayCalls } from '../threads/gateway-thread.ts';
-import { programVersion } from '../version.ts';
-import { answerCall, callsVia, type AdminCalls, type AdminHandlers } from './admin-calls.ts';
+import { programVersion } from '../monitoring/version.ts';
+import {
+  answerCall,
+  callsVia,
+  type AdminCalls,
+  type AdminHandlers,
+} from '../../services/admin/admin-calls.ts';
 import type { ClusterHandlers, MemberHandlers } from './admin-service.ts';
 import { REPLICAS_UNSAID, clusterView, type AskedNode } from './cluster-view.ts';
-import { diskOf } from './disk-use.ts';
+import { diskOf } from '../../services/system/disk-use.ts';
 import { clusterHint } from './local-nodes.ts';
 import { LogService, type LogsOfOperator } from './log-service.ts';
-import { nodeMethod } from './node-methods.ts';
+import { nodeMethod } from '../links/node-methods.ts';
 import { ServiceChecks } from './service-checks.ts';
 import {
   certificateTroubles,

@@ -8,9 +8,9 @@ import type * as pb from '../../proto/gen/parley/admin/v1/groups_pb.ts';
 import type { Conversation } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import { foldName } from '../../services/identity/text-rules.ts';
-import type { BrokerReader } from '../broker-reader.ts';
-import { NOBODY } from '../nobody.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { BrokerReader } from '../broker-client/broker-reader.ts';
+import { NOBODY } from '../../services/identity/nobody.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 export type GroupHandlers = Pick<AdminHandlers, 'listGroups' | 'getGroup'>;
 

@@ -7,11 +7,11 @@ import type { ShardReport, StoreReport } from '../../broker/runtime/peers/store-
 import { ParleyError, toParleyError } from '../../core/errors.ts';
 import type { Fields, Plain } from '../../proto/codec.ts';
 import type { Logs, NodeLogs } from '../../proto/gen/parley/admin/v1/logs_pb.ts';
-import { brokerNodes } from '../config.ts';
-import type { Config } from '../config-table.ts';
-import { isLogUrl, shownLogUrl } from '../open-log-engine.ts';
+import { brokerNodes } from '../config/config.ts';
+import type { Config } from '../config/config-table.ts';
+import { isLogUrl, shownLogUrl } from '../storage/open-log-engine.ts';
 import { areSnapshotsOnOwnDisk, mustHaveSnapshotPlace } from '../snapshots/snapshot-place.ts';
-import type { AdminCalls, AdminHandlers } from './admin-calls.ts';
+import type { AdminCalls, AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { Trouble } from './troubles.ts';
 
 export interface LogsOfOperator {

@@ -6,7 +6,7 @@ import { decodeId } from '../../core/ids.ts';
 import type { OperatorCall, OperatorPort } from '../../gateways/ports.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
-import { ADMIN_METHODS } from './admin-calls.ts';
+import { ADMIN_METHODS } from '../../services/admin/admin-calls.ts';
 import type { AdminDesk, Operator } from './admin-desk.ts';
 import { ruleOf } from './admin-rules.ts';
 

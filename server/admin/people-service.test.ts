@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { Administration } from '../../services/identity/administration.ts';
-import type { Config } from '../config-table.ts';
+import type { Config } from '../config/config-table.ts';
 import { peopleHandlers } from './people-service.ts';
 import type { SettingsServiceParts } from './settings-service.ts';
 

@@ -2,7 +2,7 @@
 import { ParleyError } from '../../core/errors.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import { usualBytesMax } from '../../services/media/quota.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { SettingsServiceParts } from './settings-service.ts';
 
 interface PeopleServiceParts {

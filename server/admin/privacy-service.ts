@@ -5,7 +5,7 @@ import type * as pb from '../../proto/gen/parley/admin/v1/privacy_pb.ts';
 import type { Administration } from '../../services/identity/administration.ts';
 import { isOnlyNameLeft, type ErasureRow } from '../../services/identity/erasure-store.ts';
 import type { HoldRow } from '../../services/identity/hold-store.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 /** The operations that require a running server. */
 export interface PrivacyWork {

@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import type { Fields } from '../../proto/codec.ts';
 import type { ServerStatus } from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import type { Administration } from '../../services/identity/administration.ts';
-import { toldRoles } from '../config.ts';
-import type { Config } from '../config-table.ts';
-import { processUsing } from '../data-directory.ts';
-import { programVersion } from '../version.ts';
+import { toldRoles } from '../config/config.ts';
+import type { Config } from '../config/config-table.ts';
+import { processUsing } from '../storage/data-directory.ts';
+import { programVersion } from '../monitoring/version.ts';
 import type { ClusterHandlers } from './admin-service.ts';
-import { diskUseOf } from './disk-use.ts';
+import { diskUseOf } from '../../services/system/disk-use.ts';
 import { clusterHint, nodeDirectoriesIn } from './local-nodes.ts';
 
 /** The state of a running node. */

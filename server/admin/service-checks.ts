@@ -5,12 +5,12 @@ import { toParleyError } from '../../core/errors.ts';
 import { SILENT } from '../../core/observe.ts';
 import { checkDatabase } from '../../services/database/database-check.ts';
 import { kafkaTargetIn } from '../../services/kafka/kafka-url.ts';
-import { clusterAddresses, hasRole } from '../config.ts';
-import type { Config } from '../config-table.ts';
-import { REAL_CLOCK } from '../real-time.ts';
+import { clusterAddresses, hasRole } from '../config/config.ts';
+import type { Config } from '../config/config-table.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { checkRedis } from '../redis/redis-counts.ts';
-import { mailerOf, providerOf } from '../sign-in-parts.ts';
-import type { AdminCalls } from './admin-calls.ts';
+import { mailerOf, providerOf } from '../accounts/sign-in-parts.ts';
+import type { AdminCalls } from '../../services/admin/admin-calls.ts';
 import type { Trouble } from './troubles.ts';
 
 interface ServiceCheck {
@@ -73,7 +73,7 @@ function checksOf(config: Config): readonly ServiceCheck[] {
     });
   if (!mediaS3Url.isEmpty())
     add('the S3 bucket (PARLEY_MEDIA_S3_URL)', async () => {
-      const { checkBucket } = await import('../media/bucket-check.ts');
+      const { checkBucket } = await import('../../services/media/bucket-check.ts');
       return checkBucket(mediaS3Url.reveal(), config.publicUrl);
     });
   if (!isGateway) return checks;

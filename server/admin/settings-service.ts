@@ -3,11 +3,11 @@ import type { Clock } from '../../core/clock.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/settings_pb.ts';
 import type { PgSettings } from '../../services/identity/adapters/pg-settings.ts';
-import { CONFIG_TABLE, type Config } from '../config-table.ts';
-import { configNames, envNameOf, textOf } from '../config.ts';
-import type { ConfigEntry } from '../config-entry.ts';
+import { CONFIG_TABLE, type Config } from '../config/config-table.ts';
+import { configNames, envNameOf, textOf } from '../config/config.ts';
+import type { ConfigEntry } from '../config/config-entry.ts';
 import { isLive, type LiveSettings } from '../live/live-settings.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 export interface SettingsServiceParts {
   readonly live: LiveSettings;

@@ -1,6 +1,6 @@
 /** The admin.v1 handlers for sign-in methods. */
 import type { Administration } from '../../services/identity/administration.ts';
-import type { AdminHandlers } from './admin-calls.ts';
+import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 
 export function signInHandlers(
   administration: () => Promise<Administration>,

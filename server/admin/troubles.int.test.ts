@@ -6,7 +6,7 @@ import { describe, it } from 'mocha';
 import { gauge } from '../../core/observe.ts';
 import { issueTo } from '../links/certificate-files.ts';
 import { newAuthority } from '../links/node-certificates.ts';
-import { REAL_CLOCK } from '../real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { certificateTroubles, providerTroubles, troublesOf } from './troubles.ts';
 
 const words = (samples: Readonly<Record<string, number>>, syncs: readonly number[] = []): string =>

@@ -5,7 +5,7 @@ import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
 import type { MetricSample } from '../../core/observe.ts';
 import type { SlowMoment } from '../../core/slow-moments.ts';
 import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
-import type { Config } from '../config-table.ts';
+import type { Config } from '../config/config-table.ts';
 
 export interface Trouble {
   readonly what: string;

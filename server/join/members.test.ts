@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { AdminCalls } from '../admin/admin-calls.ts';
-import type { Config } from '../config-table.ts';
-import { REAL_RANDOM } from '../real-time.ts';
-import { Secret } from '../secret.ts';
+import type { AdminCalls } from '../../services/admin/admin-calls.ts';
+import type { Config } from '../config/config-table.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { Secret } from '../../services/system/secret.ts';
 import { defaultConfig } from '../testing/default-config.ts';
-import { parseCode, proofOf, sealOf } from './join-code.ts';
+import { parseCode, proofOf, sealOf } from '../links/join-code.ts';
 import { Members, type Welcome } from './members.ts';
 
 type Cluster = Awaited<ReturnType<AdminCalls['getCluster']>>;

@@ -8,11 +8,11 @@ import { ParleyError } from '../../core/errors.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { formatKey } from '../../storage-engine/key-file.ts';
-import type { AdminCalls } from '../admin/admin-calls.ts';
+import type { AdminCalls } from '../../services/admin/admin-calls.ts';
 import type { MemberHandlers } from '../admin/admin-service.ts';
-import { clusterAddresses, envNameOf } from '../config.ts';
-import { CLUSTER_NODE, type Config } from '../config-table.ts';
-import { SECRET_BYTES, formatCode, proofOf, sealOf } from './join-code.ts';
+import { clusterAddresses, envNameOf } from '../config/config.ts';
+import { CLUSTER_NODE, type Config } from '../config/config-table.ts';
+import { SECRET_BYTES, formatCode, proofOf, sealOf } from '../links/join-code.ts';
 import { OpenCode } from './open-code.ts';
 import { secretsIn, settingsFor, type NewNode } from './shared-settings.ts';
 

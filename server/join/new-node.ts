@@ -3,11 +3,11 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
 import { createFirst } from '../../storage-engine/first-file.ts';
-import { CLUSTER_FILE } from '../cluster.ts';
-import type { Config } from '../config-table.ts';
-import { settingsFileOf, settingsText } from '../settings-file.ts';
-import { askToJoin } from './join-call.ts';
-import { parseCode, sealOf } from './join-code.ts';
+import { CLUSTER_FILE } from '../storage/cluster.ts';
+import type { Config } from '../config/config-table.ts';
+import { settingsFileOf, settingsText } from '../config/settings-file.ts';
+import { askToJoin } from '../links/join-call.ts';
+import { parseCode, sealOf } from '../links/join-code.ts';
 import type { Welcome } from './members.ts';
 
 export interface Joined {

@@ -1,7 +1,7 @@
 /** Builds a new node's settings from those of the node that admits it, excluding machine-specific settings. */
 import { ParleyError } from '../../core/errors.ts';
-import { envNameOf, settingsIn } from '../config.ts';
-import { CONFIG_TABLE, type Config } from '../config-table.ts';
+import { envNameOf, settingsIn } from '../config/config.ts';
+import { CONFIG_TABLE, type Config } from '../config/config-table.ts';
 
 export interface NewNode {
   readonly node: number;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import type { Pems } from '../../gateways/http/tls-certificate.ts';
-import { REAL_CLOCK } from '../real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { authorityAt, createAuthority, issueTo } from './certificate-files.ts';
 import { keyFileAuthority } from './node-certificates.ts';
 import { ownFault } from './node-trust.ts';

@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { messageOf, ParleyError } from '../../core/errors.ts';
-import { writeWhole } from '../whole-file.ts';
+import { writeWhole } from '../../services/system/whole-file.ts';
 import { authorityIn, issue, newAuthority, pemOf, type Authority } from './node-certificates.ts';
 import { ANY_NODE, ownFault } from './node-trust.ts';
 

@@ -7,7 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeWhole } from '../whole-file.ts';
+import { writeWhole } from '../../services/system/whole-file.ts';
 
 type Addresses = ReadonlyMap<number, string>;
 

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'mocha';
-import { REAL_RANDOM } from '../real-time.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { KnownRuns, beginRun, runAsGreeting, runIn } from './known-runs.ts';
 
 describe('tracking the starts of other nodes', () => {

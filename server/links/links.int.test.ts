@@ -4,7 +4,7 @@ import { MessageChannel } from 'node:worker_threads';
 import { after, before, describe, it } from 'mocha';
 import { ParleyError } from '../../core/errors.ts';
 import type { Link } from '../../core/link.ts';
-import { REAL_CLOCK } from '../real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { suite } from './link-contract.ts';
 import { MessagePortLink } from './message-port-link.ts';
 import type { Pems } from '../../gateways/http/tls-certificate.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'mocha';
 import type { Clock } from '../../core/clock.ts';
 import type { Pems } from '../../gateways/http/tls-certificate.ts';
-import { REAL_CLOCK } from '../real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { authorityIn, issue, newAuthority, pemOf, type Authority } from './node-certificates.ts';
 import { ownFault } from './node-trust.ts';
 import { certificateFor } from './testing/certificate-for.ts';

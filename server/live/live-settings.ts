@@ -11,9 +11,9 @@ import {
   envNameOf,
   type Config,
   type ConfigOrigins,
-} from '../config.ts';
-import { CONFIG_TABLE } from '../config-table.ts';
-import { MINUTE } from '../units.ts';
+} from '../config/config.ts';
+import { CONFIG_TABLE } from '../config/config-table.ts';
+import { MINUTE } from '../../core/units.ts';
 
 interface LiveSettingsParts {
   readonly config: Config;

@@ -9,7 +9,7 @@ import type { Timer, Timers } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import type { Logger } from '../../core/observe.ts';
 import type { SetValue } from '../../services/identity/adapters/pg-settings.ts';
-import { writeWhole } from '../whole-file.ts';
+import { writeWhole } from '../../services/system/whole-file.ts';
 import { versionOf, type LiveSettings } from './live-settings.ts';
 
 interface SettingsWatchParts {

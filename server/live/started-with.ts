@@ -2,8 +2,8 @@
 import { createHmac } from 'node:crypto';
 import { truncate } from '../../core/texts.ts';
 import type { AuditLog, AuditStore } from '../../services/audit/contract.ts';
-import { envNameOf, settingsIn, type Config } from '../config.ts';
-import { CONFIG_TABLE } from '../config-table.ts';
+import { envNameOf, settingsIn, type Config } from '../config/config.ts';
+import { CONFIG_TABLE } from '../config/config-table.ts';
 
 interface StartedParts {
   readonly config: Config;

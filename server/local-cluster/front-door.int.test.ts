@@ -4,7 +4,7 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import { connect, type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, it } from 'mocha';
-import { CUT_OFF } from '../ops-page.ts';
+import { CUT_OFF } from '../monitoring/ops-page.ts';
 import { FrontDoor } from './front-door.ts';
 
 describe('the load balancer of a local cluster', () => {

@@ -7,7 +7,7 @@ import { createServer, Socket, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { listenOn } from '../../gateways/listening.ts';
-import { CUT_OFF } from '../ops-page.ts';
+import { CUT_OFF } from '../monitoring/ops-page.ts';
 
 export interface FrontDoorOptions {
   readonly host: string;

@@ -39,7 +39,7 @@ export class NodeProcess {
   start(): void {
     const { id, flags, env, logFile, say } = this.#options;
     const log = openLog(logFile);
-    const program = fileURLToPath(threadFile('./cluster-node', import.meta.url));
+    const program = fileURLToPath(threadFile('../cluster-node', import.meta.url));
     // Detached, so that Ctrl-C in the terminal reaches only the launcher, which stops the nodes before their database.
     const child = spawn(process.execPath, [...process.execArgv, program, ...flags], {
       env,

@@ -5,7 +5,7 @@
  */
 import { isIP } from 'node:net';
 import { createClient, createCluster, ErrorReply, TimeoutError } from 'redis';
-import { REAL_TIMERS } from '../real-time.ts';
+import { REAL_TIMERS } from '../../services/system/real-time.ts';
 
 export interface RedisConnection {
   /** Runs a script whose keys all share one hash tag. Rejects if the deadline passes. */

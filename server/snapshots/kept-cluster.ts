@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { SnapshotOptions } from '../../broker/runtime/snapshots/contract.ts';
 import { text, utf8 } from '../../core/bytes.ts';
 import { ParleyError } from '../../core/errors.ts';
-import { CLUSTER_FILE } from '../cluster.ts';
+import { CLUSTER_FILE } from '../storage/cluster.ts';
 
 interface KeptClusterParts extends Pick<SnapshotOptions, 'files' | 'seal'> {
   readonly dataDir: string;

@@ -7,8 +7,8 @@ import {
 } from '../../broker/runtime/snapshots/contract.ts';
 import { ParleyError } from '../../core/errors.ts';
 import { placeOf } from '../../services/backup/place-of.ts';
-import type { Config } from '../config-table.ts';
-import { secretWrap } from '../key-wrap.ts';
+import type { Config } from '../config/config-table.ts';
+import { secretWrap } from '../storage/key-wrap.ts';
 import { KeptCluster } from './kept-cluster.ts';
 
 /** Plain data, so that it can be posted to a thread. */

@@ -36,14 +36,14 @@ import { Sessions } from '../../gateways/sessions/sessions.ts';
 import type { SessionsElsewhere } from '../../gateways/sessions/sessions-elsewhere.ts';
 import { loadUws } from '../../gateways/websocket/uws-library.ts';
 import { WsCarrier } from '../../gateways/websocket/ws-socket.ts';
-import type { ExportCalls } from '../history/export-calls.ts';
-import { ExportPages } from '../history/export-pages.ts';
-import { FilePages } from '../media/file-pages.ts';
-import { directoryStore, type DirectorySlice } from '../media/file-directory.ts';
-import { PictureLinks } from '../media/picture-links.ts';
-import { OpsPages } from '../ops-page.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../real-time.ts';
-import { httpUrlFor, webSocketUrlFor } from '../web-socket-url.ts';
+import type { ExportCalls } from '../../services/history/export-calls.ts';
+import { ExportPages } from '../../services/history/export-pages.ts';
+import { FilePages } from '../../services/media/file-pages.ts';
+import { directoryStore, type DirectorySlice } from '../../services/media/file-directory.ts';
+import { PictureLinks } from '../../services/media/picture-links.ts';
+import { OpsPages } from '../monitoring/ops-page.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
+import { httpUrlFor, webSocketUrlFor } from './web-socket-url.ts';
 import { openFastPort, type FastPort } from './fast-port.ts';
 
 export interface EdgeSettings {

@@ -17,7 +17,7 @@ import { TlsCertificate } from '../../gateways/http/tls-certificate.ts';
 import type { LoadedUws } from '../../gateways/websocket/uws-library.ts';
 import { WsCarrier } from '../../gateways/websocket/ws-socket.ts';
 import { nodeCertificates } from '../links/node-certificates.ts';
-import { REAL_CLOCK } from '../real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { openFastPort } from './fast-port.ts';
 
 export function fastPortTlsSuite(uws: LoadedUws): void {

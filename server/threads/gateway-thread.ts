@@ -26,22 +26,27 @@ import type {
 } from '../../services/identity/contract.ts';
 import type { SignInService } from '../../services/identity/sign-in/contract.ts';
 import type { MediaService } from '../../services/media/contract.ts';
-import type { ExportCalls } from '../history/export-calls.ts';
-import { IdentityGateway } from '../identity-port.ts';
+import type { ExportCalls } from '../../services/history/export-calls.ts';
+import { IdentityGateway } from '../accounts/identity-port.ts';
 import { linkSource } from '../links/link-source.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
-import type { LiveConnection } from '../live-people.ts';
-import { createLogger, type LogLevel } from '../log.ts';
-import { CUT_OFF } from '../ops-page.ts';
-import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS, THREAD_LOOP } from '../real-time.ts';
+import type { LiveConnection } from '../../services/push/live-people.ts';
+import { createLogger, type LogLevel } from '../monitoring/log.ts';
+import { CUT_OFF } from '../monitoring/ops-page.ts';
+import {
+  REAL_CLOCK,
+  REAL_RANDOM,
+  REAL_TIMERS,
+  THREAD_LOOP,
+} from '../../services/system/real-time.ts';
 import { RedisCounts } from '../redis/redis-counts.ts';
 import { RedisPresence } from '../redis/redis-presence.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
 import type { PushCalls } from '../../services/push/contract.ts';
-import { callsTo, serveCalls, transferred } from '../rpc.ts';
-import { threadTime } from '../thread-time.ts';
-import { startTelemetry } from '../telemetry.ts';
-import { LocalVerifier } from '../token-verifier.ts';
+import { callsTo, serveCalls, transferred } from '../links/rpc.ts';
+import { threadTime } from '../monitoring/thread-time.ts';
+import { startTelemetry } from '../monitoring/telemetry.ts';
+import { LocalVerifier } from '../accounts/token-verifier.ts';
 import { Edge, originsOf, type EdgeSettings, type GatewayPorts } from './edge.ts';
 
 export interface GatewayThreadOptions extends EdgeSettings {

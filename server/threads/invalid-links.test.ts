@@ -9,9 +9,9 @@ import { RequestRate } from '../../gateways/request-rate.ts';
 import { TokenAttempts } from '../../gateways/token-attempts.ts';
 import { DirectoryStore, FILES_PATH } from '../../services/media/adapters/directory-store.ts';
 import { SignedLinks } from '../../services/media/signed-links.ts';
-import { EXPORT_PATH } from '../history/export-calls.ts';
-import { ExportPages } from '../history/export-pages.ts';
-import { FilePages } from '../media/file-pages.ts';
+import { EXPORT_PATH } from '../../services/history/export-calls.ts';
+import { ExportPages } from '../../services/history/export-pages.ts';
+import { FilePages } from '../../services/media/file-pages.ts';
 
 const KEY = new Uint8Array(32);
 const unused = (): never => assert.fail('not used');

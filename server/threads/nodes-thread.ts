@@ -8,7 +8,7 @@ import { MessageChannel, workerData, type MessagePort } from 'node:worker_thread
 import { ParleyError } from '../../core/errors.ts';
 import { counter, type Logger, type MetricSample } from '../../core/observe.ts';
 import { TlsCertificate, type Pems } from '../../gateways/http/tls-certificate.ts';
-import { nodeMethod } from '../admin/node-methods.ts';
+import { nodeMethod } from '../links/node-methods.ts';
 import { MessagePortLink } from '../links/message-port-link.ts';
 import { nodeCertificates } from '../links/node-certificates.ts';
 import type { Run } from '../links/known-runs.ts';
@@ -16,10 +16,10 @@ import { hostIn } from '../links/node-address.ts';
 import { NodeLinks, type Introduction, type NodeLane } from '../links/node-links.ts';
 import { ownFault } from '../links/node-trust.ts';
 import { pipe } from '../links/pipe.ts';
-import { createLogger, type LogLevel } from '../log.ts';
-import { REAL_CLOCK } from '../real-time.ts';
-import { callsTo, serveCalls, transferred } from '../rpc.ts';
-import { threadTime } from '../thread-time.ts';
+import { createLogger, type LogLevel } from '../monitoring/log.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
+import { callsTo, serveCalls, transferred } from '../links/rpc.ts';
+import { threadTime } from '../monitoring/thread-time.ts';
 
 export interface NodesThreadOptions {
   readonly name: string;

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { MessageChannel, type Transferable, type Worker } from 'node:worker_threads';
 import type { Logger } from '../../core/observe.ts';
-import { callsTo, serveCalls } from '../rpc.ts';
+import { callsTo, serveCalls } from '../links/rpc.ts';
 import type { Thread } from './spawn.ts';
 import type { PeerDialing, StoreCalls, StoreThreadOptions } from './store-thread.ts';
 

@@ -8,8 +8,8 @@ import type { DataKey } from '../../storage-engine/key-ring.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { SyncLoop, type SyncReply, type SyncRequest } from '../../storage-engine/wal/sync-loop.ts';
 import { WalWriter, type WalOptions } from '../../storage-engine/wal/wal-writer.ts';
-import { createLogger, type LogLevel } from '../log.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../real-time.ts';
+import { createLogger, type LogLevel } from '../monitoring/log.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { portOf } from './port.ts';
 
 export interface SyncThreadOptions {

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../core/testing/free-port.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
-import { REAL_RANDOM } from '../../server/real-time.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { ServerUnderTest } from '../system/server-under-test.ts';
 

@@ -14,7 +14,7 @@ import WebSocket from 'ws';
 import { makeUsers } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { CUT_OFF } from '../../server/ops-page.ts';
+import { CUT_OFF } from '../../server/monitoring/ops-page.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { findingsOf, untilWell } from './well.ts';
 

@@ -5,7 +5,7 @@ import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { ClusterProcess } from '../../bench/cluster-process.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { runningPostgres } from '../../server/embedded-postgres.ts';
+import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

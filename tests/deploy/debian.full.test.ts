@@ -13,7 +13,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
 import { waitFor, waitForSuccess } from '../../core/testing/wait-for.ts';
-import { programVersion } from '../../server/version.ts';
+import { programVersion } from '../../server/monitoring/version.ts';
 import { RETRY, Machine, Talk } from './machine.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

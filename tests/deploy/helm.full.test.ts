@@ -11,8 +11,8 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import { parseAllDocuments } from 'yaml';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitForSuccess } from '../../core/testing/wait-for.ts';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
-import { programVersion } from '../../server/version.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
+import { programVersion } from '../../server/monitoring/version.ts';
 import { RETRY, Machine, Talk } from './machine.ts';
 import { HUB_ADDRESS, imageEnvironment, Pods, type StatefulSet } from './pods.ts';
 

@@ -42,7 +42,7 @@ import {
   PollRequestSchema,
   SubmitRequestSchema,
 } from '../../proto/gen/parley/client/v1/session_pb.ts';
-import { configNames, envNameOf, loadConfig } from '../../server/config.ts';
+import { configNames, envNameOf, loadConfig } from '../../server/config/config.ts';
 import { RefreshTokens } from '../../services/identity/refresh-tokens.ts';
 import type { Chance } from './chance.ts';
 import type { Decoder } from './fuzz.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'mocha';
 import { freePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_RANDOM } from '../../server/real-time.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { BackupKit } from '../system/backup-kit.ts';
 import { refusedStart } from '../system/life-kit.ts';

@@ -7,7 +7,7 @@ import { Admin } from '@platformatic/kafka';
 import { after, before, describe, it } from 'mocha';
 import { IS_SOAK } from '../../core/testing/soak.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openLogEngine } from '../../server/open-log-engine.ts';
+import { openLogEngine } from '../../server/storage/open-log-engine.ts';
 import type { Durability } from '../../storage-engine/log-engines/contract.ts';
 import {
   isRefusal,

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { freePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { accountFor, giveTo } from '../../server/postgres-account.ts';
-import { installedBinaries, runnableBinaries } from '../../server/postgres-binaries.ts';
-import { clusterSpawn, makeCluster } from '../../server/postgres-cluster.ts';
-import { postgresProcessesOn, removeTraces } from '../../server/postmaster.ts';
+import { accountFor, giveTo } from '../../server/postgres/postgres-account.ts';
+import { installedBinaries, runnableBinaries } from '../../server/postgres/postgres-binaries.ts';
+import { clusterSpawn, makeCluster } from '../../server/postgres/postgres-cluster.ts';
+import { postgresProcessesOn, removeTraces } from '../../server/postgres/postmaster.ts';
 
 export const PASSWORD = 'pass@word-of-the-log';
 const WAIT_MS_MAX = 120_000;

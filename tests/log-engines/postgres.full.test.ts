@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 import { after, afterEach, before, describe, it } from 'mocha';
 import { freePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { openLogEngine } from '../../server/open-log-engine.ts';
+import { openLogEngine } from '../../server/storage/open-log-engine.ts';
 import type { LogEngine } from '../../storage-engine/log-engines/contract.ts';
 import {
   isRefusal,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, it } from 'mocha';
-import { configNames, envNameOf } from '../../server/config.ts';
+import { configNames, envNameOf } from '../../server/config/config.ts';
 import { isShell, manualBlocks, parseBlocks, ROOT, type Block } from './blocks.ts';
 
 const COMMAND =

@@ -8,7 +8,7 @@ import { withSilentListener } from '../../core/testing/silent-listener.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { openRedis } from '../../server/redis/redis-connection.ts';
 import { diagnoseRedisError } from '../../server/redis/redis-errors.ts';
-import { startTelemetry } from '../../server/telemetry.ts';
+import { startTelemetry } from '../../server/monitoring/telemetry.ts';
 import { Database } from '../../services/database/database.ts';
 import { OpenIdProvider } from '../../services/identity/adapters/open-id.ts';
 import { SmtpMailer } from '../../services/identity/adapters/smtp-mailer.ts';

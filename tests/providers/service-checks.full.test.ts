@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'mocha';
 import { freePort } from '../../core/testing/free-port.ts';
 import { ServiceChecks } from '../../server/admin/service-checks.ts';
-import { loadConfig } from '../../server/config.ts';
-import type { Config } from '../../server/config-table.ts';
+import { loadConfig } from '../../server/config/config.ts';
+import type { Config } from '../../server/config/config-table.ts';
 import { CompanyProvider } from '../system/company-provider.ts';
 import { Inbox } from '../system/inbox.ts';
 

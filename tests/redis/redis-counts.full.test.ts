@@ -8,7 +8,7 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { RequestRate } from '../../gateways/request-rate.ts';
 import { Telling } from '../../gateways/telling.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RedisCounts } from '../../server/redis/redis-counts.ts';
 import { RedisUnderTest, startRedisCluster } from './redis-under-test.ts';
 

@@ -6,7 +6,7 @@ import { createClient } from 'redis';
 import { encodeId, newRawId } from '../../core/ids.ts';
 import { SILENT } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RedisCounts } from '../../server/redis/redis-counts.ts';
 import { RedisPresence } from '../../server/redis/redis-presence.ts';
 import { RedisUnderTest } from './redis-under-test.ts';

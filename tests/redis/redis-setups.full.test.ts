@@ -7,7 +7,7 @@ import { createServer } from 'node:tls';
 import { afterEach, describe, it } from 'mocha';
 import { SILENT } from '../../core/observe.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_TIMERS } from '../../services/system/real-time.ts';
 import { openRedis } from '../../server/redis/redis-connection.ts';
 import { checkRedis, RedisCounts } from '../../server/redis/redis-counts.ts';
 import { RedisUnderTest } from './redis-under-test.ts';

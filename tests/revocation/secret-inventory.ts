@@ -14,8 +14,8 @@ export const SECRETS_BY_ROW: Readonly<Record<string, string>> = {
   'Refresh token': 'Tokens.refresh_token RefreshRequest.refresh_token prt_',
   'Live connection': 'Hello.token AuthAnswer.token',
   'Push subscription': 'DevicePush.token',
-  'Export link': 'server/history/export-links.ts#1',
-  'Download link': 'Media.url Rendition.url server/media/file-directory.ts#1',
+  'Export link': 'services/history/export-links.ts#1',
+  'Download link': 'Media.url Rendition.url services/media/file-directory.ts#1',
   'Upload link': 'PartLink.url',
   'Device keys': 'VaultEntry.sealed PutVaultRequest.sealed',
   Password: `SignUpRequest.password LogInRequest.password ChangePasswordRequest.old_password
@@ -46,7 +46,7 @@ export const EXEMPT_SECRETS: Readonly<Record<string, string>> = {
     AddWebhookRequest.url AddWebhookResponse.secret RotateWebhookResponse.secret SetBotUrlRequest.url
     SetBotUrlResponse.secret MoveLogsRequest.url StepLogMoveRequest.url CreateClaimsResponse.codes
     services/identity/administration.ts#1`,
-  'Never leaves the server': `server/embedded-postgres.ts#1 server/media/process-file.ts#1
+  'Never leaves the server': `server/postgres/embedded-postgres.ts#1 services/media/process-file.ts#1
     services/identity/accounts.ts#2`,
   'Issued before an account is known': `BeginProviderResponse.ticket BeginProviderResponse.url
     ContinueRequest.returned_url BeginPasskeyResponse.ticket step:provider step:newcomer step:passkey

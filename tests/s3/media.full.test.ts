@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'mocha';
 import sharp from 'sharp';
 import { freePort } from '../../core/testing/free-port.ts';
 import { ISO_POSITION, mp4WithLocation } from '../../core/testing/geotagged.ts';
-import { checkBucket } from '../../server/media/bucket-check.ts';
+import { checkBucket } from '../../services/media/bucket-check.ts';
 import { placeOf } from '../../services/backup/place-of.ts';
 import { S3Store } from '../../services/media/adapters/s3-store.ts';
 import { installSdk, releasedTarball } from '../compat/packed-sdk.ts';

@@ -12,7 +12,7 @@ import { call } from '../../bench/accounts.ts';
 import { processTree } from '../../bench/machine.ts';
 import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { readPostmaster } from '../../server/postmaster.ts';
+import { readPostmaster } from '../../server/postgres/postmaster.ts';
 import { person, type Account } from './conformance/accounts.ts';
 import { isAlive, runToEnd } from './life-kit.ts';
 import { ServerUnderTest } from './server-under-test.ts';

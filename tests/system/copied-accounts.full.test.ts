@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'mocha';
-import { EmbeddedPostgres, postgresUrlOf } from '../../server/embedded-postgres.ts';
+import { EmbeddedPostgres, postgresUrlOf } from '../../server/postgres/embedded-postgres.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 

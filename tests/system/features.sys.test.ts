@@ -13,7 +13,7 @@ import { after, before, describe, it } from 'mocha';
 import { call } from '../../bench/accounts.ts';
 import type { Report } from '../../conformance/report.ts';
 import { nodeCertificates } from '../../server/links/node-certificates.ts';
-import { REAL_CLOCK } from '../../server/real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { runProgram } from '../run-program.ts';
 import { person } from './conformance/accounts.ts';
 import { ServerUnderTest } from './server-under-test.ts';

@@ -1,8 +1,8 @@
 /** The names of erased users under a legal hold, in PostgreSQL and in a hold export. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import type { Wanted } from '../../server/history/exports.ts';
-import { withHeldNames } from '../../server/history/held-names.ts';
+import type { Wanted } from '../../services/history/exports.ts';
+import { withHeldNames } from '../../services/history/held-names.ts';
 import { freshIdentity } from './fresh-identity.ts';
 import { callerOf } from './identity-bench.ts';
 

@@ -7,10 +7,13 @@ import pg from 'pg';
 import { SILENT } from '../../core/observe.ts';
 import { Tasks } from '../../core/tasks.ts';
 import { VirtualTime } from '../../core/testing/virtual-time.ts';
-import { identitySlice, type IdentitySlice } from '../../server/config-slices.ts';
+import { identitySlice, type IdentitySlice } from '../../server/config/config-slices.ts';
 import { defaultConfig } from '../../server/testing/default-config.ts';
-import { EmbeddedPostgres, type PostgresConnection } from '../../server/embedded-postgres.ts';
-import { secretWrap } from '../../server/key-wrap.ts';
+import {
+  EmbeddedPostgres,
+  type PostgresConnection,
+} from '../../server/postgres/embedded-postgres.ts';
+import { secretWrap } from '../../server/storage/key-wrap.ts';
 import type { Act } from '../../services/audit/contract.ts';
 import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';

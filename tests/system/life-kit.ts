@@ -1,5 +1,5 @@
 /** Shared helpers for server lifecycle tests, including starts that are expected to fail. */
-import { processState } from '../../server/process-state.ts';
+import { processState } from '../../server/storage/process-state.ts';
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';

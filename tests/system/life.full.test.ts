@@ -15,7 +15,10 @@ import { deliberatePause } from '../../core/testing/deliberate-pause.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { SEEN_BATCH_MS } from '../../gateways/last-seen.ts';
 import { TestClient } from '../../gateways/testing/test-client.ts';
-import { EmbeddedPostgres, type PostgresConnection } from '../../server/embedded-postgres.ts';
+import {
+  EmbeddedPostgres,
+  type PostgresConnection,
+} from '../../server/postgres/embedded-postgres.ts';
 import { formatKey, KEY_BYTES } from '../../storage-engine/key-file.ts';
 import { person, type Account } from './conformance/accounts.ts';
 import { closeAfterEach, online, type Speaker } from './conformance/carriers.ts';

@@ -10,7 +10,7 @@ import { mp4WithLocation } from '../../core/testing/geotagged.ts';
 import { codecOf, type Plain } from '../../proto/codec.ts';
 import { CreateMediaRequestSchema } from '../../proto/gen/parley/client/v1/media_pb.ts';
 import { MessageSchema, type Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import { REAL_RANDOM } from '../../server/real-time.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
 import { Database } from '../../services/database/database.ts';
 import { uuidOf } from '../../services/database/rows.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';

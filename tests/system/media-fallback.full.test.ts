@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'mocha';
 import { newId } from '../../core/ids.ts';
 import { EXIF_POSITION, heicWithGps } from '../../core/testing/geotagged.ts';
-import { processRunner } from '../../server/media/process-runner.ts';
+import { processRunner } from '../../services/media/process-runner.ts';
 import { DirectoryStore } from '../../services/media/adapters/directory-store.ts';
 import { fileOf, renditionFileOf } from '../../services/media/file-names.ts';
 import type { MediaRow } from '../../services/media/media-tables.ts';

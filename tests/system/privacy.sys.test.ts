@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { decodeId, encodeUuid } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { runningPostgres } from '../../server/embedded-postgres.ts';
+import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { openArchive } from '../../services/history/archive.ts';
 import { wholeText } from '../../services/history/file-text.ts';
 import { CLEAN_ENV } from '../clean-env.ts';

@@ -8,7 +8,7 @@ import { call } from '../../bench/accounts.ts';
 import { decodeId, encodeUuid, type IdPrefix } from '../../core/ids.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
 import { truncate } from '../../core/texts.ts';
-import { runningPostgres } from '../../server/embedded-postgres.ts';
+import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import { previewSql } from '../../services/projections/table-definitions.ts';
 import { CLEAN_ENV } from '../clean-env.ts';
 import { ServerUnderTest } from './server-under-test.ts';

@@ -11,7 +11,7 @@ import {
   StandingAnswerSchema,
   StoredAnswerSchema,
 } from '../../proto/gen/parley/broker/v1/link_pb.ts';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
 import type { BrokerJournal } from '../../services/projections/contract.ts';

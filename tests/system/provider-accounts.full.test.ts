@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ParleyError } from '../../core/errors.ts';
-import type { IdentitySlice } from '../../server/config-slices.ts';
+import type { IdentitySlice } from '../../server/config/config-slices.ts';
 import type { SignedIn } from '../../services/identity/contract.ts';
 import {
   ProviderAccounts,

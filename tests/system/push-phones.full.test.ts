@@ -6,7 +6,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { SubjectAlternativeNameExtension, X509CertificateGenerator } from '@peculiar/x509';
 import { after, before, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { REAL_CLOCK } from '../../server/real-time.ts';
+import { REAL_CLOCK } from '../../services/system/real-time.ts';
 import { pemOf } from '../../server/links/node-certificates.ts';
 import type { PushMessage, PushTarget } from '../../services/push/contract.ts';
 import { TEST_MESSAGE } from '../../services/push/notice-text.ts';

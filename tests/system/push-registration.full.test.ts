@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
-import { secretWrap } from '../../server/key-wrap.ts';
+import { secretWrap } from '../../server/storage/key-wrap.ts';
 import { Database } from '../../services/database/database.ts';
 import { uuidOf } from '../../services/database/rows.ts';
 import { Sealing } from '../../services/identity/adapters/sealing.ts';

@@ -1,6 +1,6 @@
 /** The simulator's scripted device on a real WebSocket and the real clock. */
 import WebSocket from 'ws';
-import { REAL_CLOCK, REAL_TIMERS } from '../../server/real-time.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import type { DeviceParts, DeviceSocket, DeviceWorld } from '../sim/device-world.ts';
 import { ScriptedDevice } from '../sim/scripted-device.ts';
 import type { DeviceSocketEvents } from '../sim/virtual-socket.ts';

@@ -10,7 +10,7 @@ import { after, afterEach, before, describe, it } from 'mocha';
 import pg from 'pg';
 import { call } from '../../bench/accounts.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { runningPostgres } from '../../server/embedded-postgres.ts';
+import { runningPostgres } from '../../server/postgres/embedded-postgres.ts';
 import {
   SdkDevice,
   currentSdk,

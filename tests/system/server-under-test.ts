@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { readyUrl } from '../../bench/server-process.ts';
 import { freePort } from '../../core/testing/free-port.ts';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { processState } from '../../server/process-state.ts';
+import { processState } from '../../server/storage/process-state.ts';
 
 const MAIN = fileURLToPath(new URL('../../server/main.ts', import.meta.url));
 

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { programVersion } from '../../server/version.ts';
+import { programVersion } from '../../server/monitoring/version.ts';
 import { framed, menuOf } from './frame.ts';
 import { HOME, pageOf, placeOf, type Page } from './page.ts';
 

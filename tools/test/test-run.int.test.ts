@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'mocha';
 import { waitFor } from '../../core/testing/wait-for.ts';
-import { processState } from '../../server/process-state.ts';
+import { processState } from '../../server/storage/process-state.ts';
 import { findTestFiles } from './test-files.ts';
 import { runTests, type RunOptions } from './test-run.ts';
 import { affectedTests, watchSources } from './watch.ts';

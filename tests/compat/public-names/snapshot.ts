@@ -1,7 +1,7 @@
 /** Collects the public names from the source, and reads and extends the committed snapshot. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { REASONS } from '../../../core/reasons.ts';
-import { configCommand } from '../../../server/config.ts';
+import { configCommand } from '../../../server/config/config.ts';
 import { flagsOf, jsonKeys, loadCommands } from './cli-names.ts';
 import { sdkEntryPoints, sdkTypes, sdkValues } from './sdk-names.ts';
 import { clusterFlags, grpcMethods, metrics, routes, settings } from './server-names.ts';

@@ -1,0 +1,350 @@
+/**
+ * A node's accounts subsystem: PostgreSQL (embedded, or the one at PARLEY_POSTGRES_URL), its schema, the password
+ * threads and the identity service. They are started and stopped together.
+ */
+import { existsSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import type { Clock } from '../../core/clock.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { SILENT, type Logger } from '../../core/observe.ts';
+import { Tasks } from '../../core/tasks.ts';
+import type { Stores } from '../../gateways/stores.ts';
+import type { AuditWriter } from '../../services/audit/audit-writer.ts';
+import type { AuditStore } from '../../services/audit/contract.ts';
+import { ArgonPasswords } from '../../services/identity/adapters/argon-passwords.ts';
+import { copyAccounts } from '../../services/identity/adapters/copy-accounts.ts';
+import { Database } from '../../services/database/database.ts';
+import { riskOf, type DatabaseTarget } from '../../services/database/database-target.ts';
+import { migrate } from '../../services/database/migrate.ts';
+import type { PgSettings } from '../../services/identity/adapters/pg-settings.ts';
+import { MIGRATIONS, PgStores } from '../../services/identity/adapters/pg-stores.ts';
+import { Administration } from '../../services/identity/administration.ts';
+import type { ContactChange, Revocation } from '../../services/identity/contract.ts';
+import { Identity } from '../../services/identity/identity.ts';
+import type { KeyWrap } from '../../services/identity/ports.ts';
+import type { ProviderFailure } from '../../services/identity/sign-in/provider.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { identitySlice } from '../config/config-slices.ts';
+import type { Config } from '../config/config-table.ts';
+import { takeDataDirectory } from '../storage/data-directory.ts';
+import {
+  EmbeddedPostgres,
+  runningPostgres,
+  type PostgresConnection,
+} from '../postgres/embedded-postgres.ts';
+import { secretWrap, type SecretWrap } from '../storage/key-wrap.ts';
+import { ProviderGroups } from './provider-groups.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+import { mailerOf, providerOf } from './sign-in-parts.ts';
+
+export interface AccountsOptions {
+  readonly config: Config;
+  readonly keyWrap: KeyWrap;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly audit: AuditWriter;
+  /** Called for each revocation once its row is durable. A missed revocation stays in `pendingRevocations`. */
+  readonly onRevoked?: (revocations: readonly Revocation[]) => void;
+  /** Propagates a contact change to the conversation log. */
+  readonly tellLog: (contact: ContactChange) => Promise<void>;
+  /** Returns the conversation log, for groups that mirror an identity provider's groups. Undefined if it is not available yet. */
+  readonly chats: () => Stores | undefined;
+  /** Whether every node that uses the accounts has reached this feature level. */
+  readonly areNodesUpgraded: (level: number) => Promise<boolean>;
+}
+
+export interface Accounts {
+  readonly identity: Identity;
+  /** The account operations used by operator commands. */
+  readonly administration: Administration;
+  /** Read access to the audit log. */
+  readonly audit: AuditStore;
+  readonly settings: PgSettings;
+  /** The single sign-on provider, or undefined if none is configured. */
+  readonly provider: { readonly failure: ProviderFailure | undefined } | undefined;
+  /** Stops all components, with PostgreSQL last and within the deadline (a few seconds by default). Idempotent. */
+  stop(postgresDeadlineMs?: number): Promise<void>;
+}
+
+const MAINTAIN_PERIOD_MS = 3_600_000;
+/** The maximum number of emails in flight. Callers above the limit must retry. */
+const MAILS_MAX = 50;
+/** An unresponsive mail server must not delay shutdown. */
+const MAILS_STOP_MS = 500;
+/** The polling interval while any node runs an older version, is holding the upgrade, or is unreachable. */
+const NODES_ASKED_MS = 5_000;
+
+export async function startAccounts(options: AccountsOptions): Promise<Accounts> {
+  const { config, log } = options;
+  const postgres = config.postgresUrl.isEmpty() ? embedded(config, log) : undefined;
+  const settings = identitySlice(config);
+  let stores: PgStores | undefined;
+  let passwords: ArgonPasswords | undefined;
+  let maintenance: NodeJS.Timeout | undefined;
+  const stopping = new AbortController();
+  const tasks = new Tasks({ max: 1, log });
+  const mails = new Tasks({ max: MAILS_MAX, log });
+  const groups = new ProviderGroups(options);
+  const stop = async (postgresDeadlineMs?: number): Promise<void> => {
+    clearInterval(maintenance);
+    stopping.abort();
+    await Promise.race([mails.stop(), sleep(MAILS_STOP_MS, undefined, { ref: false })]);
+    await Promise.all([tasks.stop(), groups.stop()]);
+    await passwords?.stop();
+    await options.audit.stop();
+    await stores?.stop();
+    await postgres?.stop(postgresDeadlineMs);
+  };
+  try {
+    const target = postgres === undefined ? external(config) : targetOf(await postgres.start());
+    const risk = riskOf(target);
+    if (risk !== undefined) log.warn(risk);
+    stores = new PgStores({ target, poolMax: config.postgresPoolMax, keyWrap: options.keyWrap });
+    const opened = stores;
+    await opened.start();
+    options.audit.use(opened.audit);
+    const isSealed =
+      config.clusterNodes.length === 0 && (await options.areNodesUpgraded(FEATURE_LEVEL.people));
+    if (isSealed) await opened.beginSealing();
+    tasks.run('catching up on old accounts', () =>
+      catchUp(opened, { ...options, isSealed }, stopping.signal),
+    );
+    passwords = passwordThreads(config, Math.max(1, Math.floor(availableParallelism() / 2)));
+    const mailer = await mailerOf(config, log);
+    const provider = await providerOf(config, log, options.clock);
+    const identity = await Identity.open({
+      ...{ ...options, stores, passwords, settings, mailer, provider },
+      background: (name, work) => mails.run(name, work),
+      followGroups: (userId, named) => groups.follow(userId, named),
+    });
+    const tidyUp = async (): Promise<void> => {
+      await identity.maintain();
+      await opened.audit.prune(options.clock.nowMs() - config.auditMs);
+    };
+    maintenance = setInterval(() => maintain(tidyUp, log), MAINTAIN_PERIOD_MS).unref();
+    const administration = new Administration({
+      stores,
+      passwords,
+      clock: options.clock,
+      onRevoked: options.onRevoked ?? ((): void => undefined),
+      forgetFailures: (userId) => identity.forgetFailures(userId),
+      erasedMs: config.erasedMs,
+      mailer,
+      publicUrl: config.publicUrl,
+    });
+    const { audit, settings: live } = opened;
+    return { identity, administration, audit, settings: live, provider, stop };
+  } catch (thrown) {
+    await stop();
+    throw postgres === undefined ? withAdvice(toParleyError(thrown)) : thrown;
+  }
+}
+
+/** Migrates existing accounts after an upgrade, in the background. */
+async function catchUp(
+  stores: PgStores,
+  { isSealed, log, areNodesUpgraded }: AccountsOptions & { readonly isSealed: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  /** Returns false if the node stops first. */
+  const waitForLevel = async (level: number): Promise<boolean> => {
+    while (!signal.aborted && !(await areNodesUpgraded(level)))
+      await sleep(NODES_ASKED_MS, undefined, { signal, ref: false }).catch(() => undefined);
+    return !signal.aborted;
+  };
+  if (!isSealed) {
+    await stores.catchUp(signal);
+    if (!(await waitForLevel(FEATURE_LEVEL.people))) return;
+    await stores.beginSealing();
+  }
+  if ((await stores.sealNames(signal)) === 'traces')
+    log.warn(
+      "all names in the accounts' database are sealed now; to take those of before out of its files too, run `vacuum full` there when nobody needs to sign in for a minute",
+    );
+  if (!(await waitForLevel(FEATURE_LEVEL.hardening))) return;
+  if ((await stores.encryptPushTokens(signal)) === 'traces')
+    log.warn(
+      'push tokens are now encrypted; to remove the old values from free space, run `vacuum full devices` in the accounts database, which blocks sign-ins while it runs',
+    );
+}
+
+/** Returns the running accounts database, or undefined if none is running. */
+export function databaseOf(config: Config): DatabaseTarget | undefined {
+  if (!config.postgresUrl.isEmpty()) return external(config);
+  const connection = runningPostgres(config.dataDir);
+  return connection === undefined ? undefined : targetOf(connection);
+}
+
+export interface OpenAdministration {
+  readonly administration: Administration;
+  readonly audit: AuditStore;
+  readonly settings: PgSettings;
+  close(): Promise<void>;
+}
+
+interface OpenDatabase {
+  readonly target: DatabaseTarget;
+  readonly close: () => Promise<void>;
+}
+
+/** Opens the running accounts database. If none is running, starts the embedded one until this handle is closed. */
+export async function openAccountsDatabase(config: Config): Promise<OpenDatabase> {
+  const running = databaseOf(config);
+  if (running !== undefined) return { target: running, close: () => Promise.resolve() };
+  // The lock prevents a server that starts in the meantime from stopping this PostgreSQL.
+  const data = takeDataDirectory(config.dataDir);
+  const started = new EmbeddedPostgres({ dataDir: config.dataDir });
+  const close = async (): Promise<void> => {
+    await started.stop();
+    data.release();
+  };
+  try {
+    return { target: targetOf(await started.start()), close };
+  } catch (thrown) {
+    await close();
+    throw thrown;
+  }
+}
+
+/**
+ * Used by operator commands while no server is running. Sessions that are revoked this way are announced during the
+ * server's next sweep or startup.
+ */
+export async function openAdministration(config: Config): Promise<OpenAdministration> {
+  const database = await openAccountsDatabase(config);
+  try {
+    const explained = config.postgresUrl.isEmpty() ? undefined : withAdvice;
+    const open = await administrationOn(config, database.target, explained);
+    const close = async (): Promise<void> => {
+      try {
+        await open.close();
+      } finally {
+        await database.close();
+      }
+    };
+    return { ...open, close };
+  } catch (thrown) {
+    await database.close();
+    throw thrown;
+  }
+}
+
+/**
+ * Copies the accounts from the embedded PostgreSQL into the database at PARLEY_POSTGRES_URL, so that a standalone
+ * server can join a cluster. The data directory must not be in use by a server during the copy.
+ */
+export async function copyEmbeddedAccounts(config: Config): Promise<number> {
+  const { dataDir, postgresUrl } = config;
+  if (postgresUrl.isEmpty())
+    throw new ParleyError(
+      'BAD_FIELD',
+      'set PARLEY_POSTGRES_URL to the database that is to get them',
+    );
+  if (!existsSync(join(dataDir, 'postgres')))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} holds no accounts: no server ran there without PARLEY_POSTGRES_URL`,
+    );
+  const data = takeDataDirectory(dataDir);
+  const postgres = new EmbeddedPostgres({ dataDir });
+  const databases: Database[] = [];
+  const open = async (target: DatabaseTarget): Promise<Database> => {
+    const database = new Database({ target, poolMax: 1 });
+    databases.push(database);
+    await migrate(database, MIGRATIONS);
+    return database;
+  };
+  try {
+    const to = await open(external(config)).catch((thrown: unknown) => {
+      throw withAdvice(toParleyError(thrown));
+    });
+    return await copyAccounts(await open(targetOf(await postgres.start())), to);
+  } finally {
+    await Promise.all(databases.map((database) => database.stop()));
+    await postgres.stop();
+    data.release();
+  }
+}
+
+/** Returns the key wrapper for the accounts' own keys. The server must have run before. */
+export function keyWrapOf({ keyFile }: Config): SecretWrap {
+  return secretWrap(
+    openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM }).secret,
+  );
+}
+
+async function administrationOn(
+  config: Config,
+  target: DatabaseTarget,
+  explained: (error: ParleyError) => ParleyError = (error) => error,
+): Promise<OpenAdministration> {
+  const stores = new PgStores({ target, poolMax: 1, keyWrap: keyWrapOf(config) });
+  const passwords = passwordThreads(config, 1);
+  const close = async (): Promise<void> => {
+    await passwords.stop();
+    await stores.stop();
+  };
+  try {
+    await stores.start();
+  } catch (thrown) {
+    await close();
+    throw explained(toParleyError(thrown));
+  }
+  const nothing = (): void => undefined;
+  const administration = new Administration({
+    stores,
+    passwords,
+    clock: REAL_CLOCK,
+    onRevoked: nothing,
+    forgetFailures: nothing,
+    erasedMs: config.erasedMs,
+    mailer: await mailerOf(config, SILENT),
+    publicUrl: config.publicUrl,
+  });
+  const { audit, settings } = stores;
+  return { administration, audit, settings, close };
+}
+
+function passwordThreads(config: Config, threads: number): ArgonPasswords {
+  const { passwordQueueMax, passwordMemoryKib } = config;
+  return new ArgonPasswords({ threads, passwordQueueMax, memoryKib: passwordMemoryKib });
+}
+
+/** A startup error must identify which PostgreSQL server failed, without including the URL, which contains a password. */
+function withAdvice(error: ParleyError): ParleyError {
+  if (error.reason === 'CORRUPT_ENTRY' || error.message.includes('PARLEY_POSTGRES_URL'))
+    return error;
+  return new ParleyError(
+    error.reason,
+    `${error.message}: it is the PostgreSQL that PARLEY_POSTGRES_URL names; check that it runs and that host, user, password and database are right`,
+    error.details,
+    {
+      cause: error,
+      ...(error.retryAfterMs === undefined ? {} : { retryAfterMs: error.retryAfterMs }),
+    },
+  );
+}
+
+function embedded(config: Config, log: Logger): EmbeddedPostgres {
+  return new EmbeddedPostgres({
+    dataDir: config.dataDir,
+    onTrouble: (trouble) => log.error(trouble.message, { part: 'postgres' }),
+  });
+}
+
+function external(config: Config): DatabaseTarget {
+  return { url: config.postgresUrl.reveal() };
+}
+
+function targetOf(connection: PostgresConnection): DatabaseTarget {
+  return { ...connection, password: connection.password.reveal() };
+}
+
+function maintain(tidyUp: () => Promise<void>, log: Logger): void {
+  tidyUp().catch((thrown: unknown) => {
+    log.warn('accounts were not tidied up', { reason: toParleyError(thrown).reason });
+  });
+}

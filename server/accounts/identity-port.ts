@@ -1,0 +1,457 @@
+/**
+ * Implements the gateways' IdentityPort by adapting the identity service to the public API types. It runs on the
+ * gateway's thread. The service itself may be on another thread (server/links/rpc.ts).
+ */
+import type { Clock } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Plain, Fields } from '../../proto/codec.ts';
+import type * as bots from '../../proto/gen/parley/client/v1/bots_pb.ts';
+import type * as keys from '../../proto/gen/parley/client/v1/keys_pb.ts';
+import type * as pb from '../../proto/gen/parley/client/v1/users_pb.ts';
+import type {
+  CommitTopicRequest,
+  ReadTopicRequest,
+} from '../../proto/gen/parley/events/v1/events_pb.ts';
+import type { SendNotificationRequest } from '../../proto/gen/parley/client/v1/notify_pb.ts';
+import type * as types from '../../proto/gen/parley/v1/types_pb.ts';
+import type {
+  Acquaintance,
+  ChosenPresence,
+  IdentityContext,
+  IdentityPort,
+  Sighting,
+  SignupTerms,
+  UserStatus,
+} from '../../gateways/ports.ts';
+import type { IdentityMethod } from '../../gateways/api/method-names.ts';
+import type { Caller as SessionCaller } from '../../gateways/api/caller.ts';
+import type { ReportedMatter } from '../../gateways/api/routine.ts';
+import { decodeId, encodeId, type UserId } from '../../core/ids.ts';
+import type {
+  Caller,
+  Device,
+  DevicePatch,
+  IdentityService,
+  PeopleNews,
+  Seen,
+  Session,
+  SignUpRequest,
+  UserPatch,
+} from '../../services/identity/contract.ts';
+import type { TopicCalls } from '../../services/events/contract.ts';
+import type { SignInService, SignInWays } from '../../services/identity/sign-in/contract.ts';
+import type { PushCalls } from '../../services/push/contract.ts';
+import { authResponse, callerOf, deviceOf, given, signedIn, userShape } from './identity-shapes.ts';
+import { RecentUsers } from './recent-users.ts';
+import { Relations } from './relations.ts';
+import { signInMethods } from './sign-in-port.ts';
+
+type Handler = (request: never, context: IdentityContext) => Promise<object>;
+
+/** Services other than accounts that users and programs call. */
+type MoreServices = PushCalls & TopicCalls & SignInService;
+
+export class IdentityGateway implements IdentityPort {
+  readonly #identity: IdentityService;
+  readonly #more: MoreServices | undefined;
+  readonly #recentUsers: RecentUsers;
+  readonly #relations: Relations;
+  readonly #handlers: Readonly<Record<IdentityMethod, Handler>>;
+
+  /** `more` is absent if those services are not called through this port. */
+  constructor(identity: IdentityService, clock: Clock, more?: MoreServices) {
+    this.#identity = identity;
+    this.#relations = new Relations(identity, clock);
+    this.#recentUsers = new RecentUsers(identity, clock, this.#relations);
+    this.#more = more;
+    this.#handlers = this.#methods();
+  }
+
+  call(method: IdentityMethod, request: object, context: IdentityContext): Promise<object> {
+    // Each method's request was decoded with that method's own descriptor.
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    return this.#handlers[method](request as never, context);
+  }
+
+  async unknownUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return rawOf(await this.#identity.unknownUsers(userIdsOf(users)));
+  }
+
+  async hidingReads(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return rawOf(await this.#identity.hidingReads(userIdsOf(users)));
+  }
+
+  async disabledUsers(users: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
+    return rawOf(await this.#identity.disabledUsers({ among: userIdsOf(users) }));
+  }
+
+  endGuests(users: readonly Uint8Array[]): Promise<void> {
+    return this.#identity.endGuests(userIdsOf(users));
+  }
+
+  async presences(users: readonly Uint8Array[]): Promise<readonly ChosenPresence[]> {
+    const found = await this.#identity.presences(userIdsOf(users));
+    return found.map(({ userId, ...presence }) => ({
+      user: decodeId('usr', userId) ?? new Uint8Array(16),
+      ...presence,
+    }));
+  }
+
+  async acquaintances(
+    viewer: Uint8Array,
+    users: readonly Uint8Array[],
+  ): Promise<readonly Acquaintance[]> {
+    const [viewerId] = userIdsOf([viewer]);
+    const relations =
+      viewerId === undefined ? [] : await this.#relations.of(viewerId, userIdsOf(users));
+    return relations.map(({ userId, isBlocked, isFriend }) => ({
+      user: decodeId('usr', userId) ?? new Uint8Array(16),
+      isBlocked,
+      isFriend,
+    }));
+  }
+
+  report(caller: SessionCaller, matter: ReportedMatter): Promise<object> {
+    return this.#identity.report(callerOf(caller), matter);
+  }
+
+  /** Invalidates cached contacts and profiles that changed on any node, so that they are fetched again. */
+  learn({ contacts, profiles }: PeopleNews): void {
+    for (const contact of contacts) this.#relations.changed(contact);
+    for (const profile of profiles) this.#recentUsers.changed(profile);
+  }
+
+  webPushKey(): Promise<string> {
+    return this.#others().webPushKey();
+  }
+
+  signupTerms(): Promise<SignupTerms> {
+    return this.#identity.signupTerms();
+  }
+
+  signInWays(): Promise<SignInWays> {
+    return this.#others().signInWays();
+  }
+
+  async setStatus(
+    caller: SessionCaller,
+    change: { status?: string; statusText?: string },
+  ): Promise<UserStatus> {
+    const own = callerOf(caller);
+    return statusOf(await this.#changing(own, this.#identity.setStatus(own, change)));
+  }
+
+  async getStatus(caller: SessionCaller, userId: string): Promise<UserStatus> {
+    return statusOf(await this.#identity.getStatus(callerOf(caller), userId));
+  }
+
+  recordSeen(seen: readonly Sighting[]): Promise<void> {
+    // The ids come from verified tokens.
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    return this.#identity.recordSeen(seen as readonly Seen[]);
+  }
+
+  #methods(): Readonly<Record<IdentityMethod, Handler>> {
+    const identity = this.#identity;
+    return {
+      'Auth.SignUp': async (request: Plain<pb.SignUpRequest>, { address }) =>
+        authResponse(await identity.signUp(signUpOf(request), { address })),
+      'Auth.LogIn': async (request: Plain<pb.LogInRequest>, { address }) => {
+        const { username, password, device } = request;
+        return authResponse(
+          await identity.logIn({ username, password, ...deviceOf(device) }, { address }),
+        );
+      },
+      'Auth.CreateGuest': async (request: Plain<pb.CreateGuestRequest>) => {
+        const { displayName, requestId, device } = request;
+        return authResponse(
+          await identity.createGuest({ displayName, ...given({ requestId }), ...deviceOf(device) }),
+        );
+      },
+      'Auth.Refresh': async (request: Plain<pb.RefreshRequest>) =>
+        authResponse(await identity.refresh(request.refreshToken)),
+      'Auth.ChangePassword': async (request: Plain<pb.ChangePasswordRequest>, context) =>
+        authResponse(await identity.changePassword(signedIn(context), request)),
+      'Auth.ListSessions': async (_request: never, context) => ({
+        sessions: (await identity.listSessions(signedIn(context))).map(sessionShape),
+      }),
+      'Auth.RevokeSession': async (request: Plain<pb.RevokeSessionRequest>, context) => {
+        await identity.revokeSession(signedIn(context), request.sessionId);
+        return {};
+      },
+      'Users.Get': async (request: Plain<pb.GetUserRequest>, context) =>
+        userShape(await identity.getUser(signedIn(context), request.userId)),
+      'Users.Search': (request: Plain<pb.SearchUsersRequest>, context) =>
+        this.#search(request, signedIn(context)),
+      'Users.UpdateMe': async (request: Plain<pb.UpdateMeRequest>, context) => {
+        const { user, updateMask, ifMatch } = request;
+        const caller = signedIn(context);
+        const patch = userPatchOf(user, updateMask);
+        const changed = identity.updateMe(caller, patch, unquoted(ifMatch));
+        return userShape(await this.#changing(caller, changed));
+      },
+      'Users.DeleteMe': async (request: Plain<pb.DeleteMeRequest>, context) => {
+        const caller = signedIn(context);
+        await this.#changing(caller, identity.deleteMe(caller, request));
+        return {};
+      },
+      'Users.SetContact': async (request: Plain<pb.SetContactRequest>, context) => {
+        const caller = signedIn(context);
+        const { userId, state } = request;
+        const contact = await identity.setContact(caller, userId, state);
+        this.#relations.changed({ ownerId: caller.userId, userId: contact.userId });
+        return { ...contact };
+      },
+      'Users.ListContacts': async (request: Plain<pb.ListContactsRequest>, context) => ({
+        ...(await identity.listContacts(signedIn(context), request)),
+      }),
+      ...this.#deviceMethods(),
+      ...this.#serviceMethods(),
+      ...this.#botMethods(),
+      ...this.#keyMethods(),
+      ...signInMethods(() => this.#others()),
+    };
+  }
+
+  #keyMethods(): Pick<
+    Readonly<Record<IdentityMethod, Handler>>,
+    'Keys.Put' | 'Keys.Get' | 'Keys.Claim' | 'Keys.PutVault' | 'Keys.GetVault'
+  > {
+    const identity = this.#identity;
+    return {
+      'Keys.Put': async (request: Plain<keys.PutKeysRequest>, context) =>
+        identity.putKeys(signedIn(context), request),
+      'Keys.Get': async (request: Plain<keys.GetKeysRequest>, context) => ({
+        accounts: await identity.findKeys(signedIn(context), request.userIds),
+      }),
+      'Keys.Claim': async (request: Plain<keys.ClaimKeysRequest>) => ({
+        packages: await identity.claimKeys(request.userIds),
+      }),
+      'Keys.PutVault': async (request: Plain<keys.PutVaultRequest>, context) =>
+        identity.putVault(signedIn(context), request),
+      'Keys.GetVault': async (request: Plain<keys.GetVaultRequest>, context) =>
+        identity.getVault(signedIn(context), request),
+    };
+  }
+
+  #deviceMethods(): Pick<
+    Readonly<Record<IdentityMethod, Handler>>,
+    'Devices.List' | 'Devices.Update' | 'Devices.Remove' | 'Devices.TestPush'
+  > {
+    const identity = this.#identity;
+    return {
+      'Devices.List': async (_request: never, context) => ({
+        devices: (await identity.listDevices(signedIn(context))).map(deviceShape),
+      }),
+      'Devices.Update': async (request: Plain<pb.UpdateDeviceRequest>, context) => {
+        const { deviceId, device, updateMask, ifMatch } = request;
+        const patch = devicePatchOf(device, updateMask);
+        const caller = signedIn(context);
+        return deviceShape(await identity.updateDevice(caller, deviceId, patch, unquoted(ifMatch)));
+      },
+      'Devices.Remove': async (request: Plain<pb.RemoveDeviceRequest>, context) => {
+        await identity.removeDevice(signedIn(context), request.deviceId);
+        return {};
+      },
+      'Devices.TestPush': async (request: Plain<pb.TestPushRequest>, context) =>
+        this.#others().testPush(signedIn(context), request.deviceId),
+    };
+  }
+
+  /** Methods for other services, which authenticate with service tokens. */
+  #serviceMethods(): Pick<
+    Readonly<Record<IdentityMethod, Handler>>,
+    'Notify.Send' | 'Topics.List' | 'Topics.Read' | 'Topics.Commit'
+  > {
+    return {
+      'Notify.Send': async (request: Plain<SendNotificationRequest>, context) =>
+        this.#others().notify(serviceTokenOf(context), request),
+      'Topics.List': async (_request: never, context) => ({
+        topics: await this.#others().listTopics(serviceTokenOf(context)),
+      }),
+      'Topics.Read': async (request: Plain<ReadTopicRequest>, context) =>
+        this.#others().readTopic(serviceTokenOf(context), request),
+      'Topics.Commit': async (request: Plain<CommitTopicRequest>, context) => {
+        await this.#others().commitTopic(serviceTokenOf(context), request);
+        return {};
+      },
+    };
+  }
+
+  /** The caller's permission to manage the conversation's webhooks has already been checked against its log. */
+  #botMethods(): Pick<
+    Readonly<Record<IdentityMethod, Handler>>,
+    'Bots.SetCommands' | 'Bots.CreateHook' | 'Bots.ListHooks' | 'Bots.RevokeHook'
+  > {
+    const identity = this.#identity;
+    return {
+      'Bots.SetCommands': async (request: Plain<bots.SetCommandsRequest>, context) => {
+        const caller = signedIn(context);
+        return userShape(
+          await this.#changing(caller, identity.setCommands(caller, request.commands)),
+        );
+      },
+      'Bots.CreateHook': async (request: Plain<bots.CreateHookRequest>, context) => ({
+        ...(await identity.createHook(signedIn(context), request)),
+      }),
+      'Bots.ListHooks': async (request: Plain<bots.ListHooksRequest>) => ({
+        hooks: await identity.listHooks(request.conversationId),
+      }),
+      'Bots.RevokeHook': async (request: Plain<bots.RevokeHookRequest>) => {
+        await identity.revokeHook(request.conversationId, request.hookId);
+        return {};
+      },
+    };
+  }
+
+  #others(): MoreServices {
+    if (this.#more !== undefined) return this.#more;
+    throw new ParleyError('FEATURE_DISABLED', 'this is served elsewhere');
+  }
+
+  /** Invalidates the cached profile even on failure, because the change may still have been applied. */
+  async #changing<T>(caller: Caller, change: Promise<T>): Promise<T> {
+    try {
+      return await change;
+    } finally {
+      this.#recentUsers.changed(caller);
+    }
+  }
+
+  async #search(
+    request: Plain<pb.SearchUsersRequest>,
+    caller: Caller,
+  ): Promise<Fields<pb.SearchUsersResponse>> {
+    if (request.ids.length > 0 && request.query !== '')
+      throw new ParleyError('BAD_FIELD', 'give a query or ids, not both', { field: 'ids' });
+    const users =
+      request.ids.length > 0
+        ? await this.#recentUsers.get(caller, request.ids)
+        : await this.#identity.searchUsers(caller, {
+            query: request.query,
+            ...(request.pageSize > 0 ? { pageSize: request.pageSize } : {}),
+          });
+    return { users: users.map(userShape) };
+  }
+}
+
+function signUpOf(request: Plain<pb.SignUpRequest>): SignUpRequest {
+  const { username, password, displayName, inviteCode, email, language, device } = request;
+  const more = given({ displayName, inviteCode, email, language });
+  return { username, password, ...more, ...deviceOf(device) };
+}
+
+/** Returns the service token. Rejects signed-in callers that are not services. */
+function serviceTokenOf({ serviceToken }: IdentityContext): string {
+  if (serviceToken !== undefined) return serviceToken;
+  throw new ParleyError('SCOPE_REQUIRED', 'this is for services: use a service token');
+}
+
+export function userIdsOf(users: readonly Uint8Array[]): UserId[] {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return users.map((user) => encodeId('usr', user) as UserId);
+}
+
+export function rawOf(ids: readonly UserId[]): Uint8Array[] {
+  return ids.map((id) => decodeId('usr', id) ?? new Uint8Array(16));
+}
+
+const USER_FIELDS = [
+  'username',
+  'displayName',
+  'pictureMediaId',
+  'pictureUrl',
+  'statusText',
+  'privacy',
+  'quietHours',
+] as const;
+
+/** These settings are updated individually. Changing one preserves the other. */
+const PRIVACY_FIELDS = ['reads', 'lastSeen'] as const;
+
+const DEVICE_FIELDS = ['name', 'platform', 'push'] as const;
+
+/**
+ * With a mask, returns the fields that the mask lists, and absent fields are cleared. Without a mask, returns the
+ * fields that are set. Rejects an empty patch.
+ */
+function patchOf<R extends object, F extends string & keyof R>(
+  resource: R | undefined,
+  known: readonly F[],
+  mask: readonly string[],
+): Record<string, unknown> {
+  const patch: Record<string, unknown> = {};
+  for (const name of mask)
+    if (!known.some((field) => field === name))
+      throw new ParleyError('BAD_FIELD', `${name} cannot be changed`, { field: 'updateMask' });
+  for (const field of known) {
+    const value = resource?.[field];
+    const isSet = value !== undefined && value !== '';
+    if (mask.length > 0 ? mask.includes(field) : isSet) patch[field] = isSet ? value : null;
+  }
+  if (Object.keys(patch).length === 0)
+    throw new ParleyError('BAD_FIELD', 'nothing changes', { field: 'updateMask' });
+  return patch;
+}
+
+/**
+ * Like `patchOf`, but the fields of `privacy` are updated individually. If the mask lists `privacy.lastSeen`, an absent
+ * value clears that field. If the mask lists only `privacy`, an absent value leaves the field unchanged.
+ */
+function userPatchOf(
+  user: Plain<types.User> | undefined,
+  mask: readonly string[],
+): UserPatch & Record<string, unknown> {
+  const named = PRIVACY_FIELDS.filter((field) => mask.includes(`privacy.${field}`));
+  const outer = mask.filter((name) => !named.some((field) => name === `privacy.${field}`));
+  if (named.length > 0) outer.push('privacy');
+  const patch = patchOf(user, USER_FIELDS, outer);
+  const given = user?.privacy;
+  if (named.length === 0 && given === undefined) return patch;
+  const privacy: Record<string, string | null> = {};
+  for (const field of PRIVACY_FIELDS) {
+    const value = given?.[field] ?? '';
+    if (value !== '') privacy[field] = value;
+    else if (named.includes(field)) privacy[field] = null;
+  }
+  return patch['privacy'] === undefined ? patch : { ...patch, privacy };
+}
+
+/** In the API types, an absent string is ''. */
+function devicePatchOf(
+  device: Plain<types.Device> | undefined,
+  mask: readonly string[],
+): DevicePatch {
+  const patch = patchOf(device, DEVICE_FIELDS, mask);
+  const { push } = device ?? {};
+  if (push === undefined || patch['push'] === undefined) return patch;
+  const { provider, token, preview } = push;
+  return { ...patch, push: given({ provider, token, preview }) };
+}
+
+/** Returns undefined for "any version", which is also the meaning of `*` (RFC 9110 §13.1.1). */
+function unquoted(etag: string): string | undefined {
+  return etag === '' || etag === '*' ? undefined : etag.replace(/^"(.*)"$/, '$1');
+}
+
+function deviceShape(device: Device): Fields<types.Device> {
+  return { ...device };
+}
+
+function sessionShape(session: Session): Fields<types.Session> {
+  return { ...session };
+}
+
+function statusOf(status: {
+  userId: string;
+  status: string;
+  statusText: string;
+  lastSeenTimeMs?: number;
+}): UserStatus {
+  return {
+    userId: status.userId,
+    status: status.status,
+    statusText: status.statusText,
+    lastSeenTimeMs: status.lastSeenTimeMs ?? 0,
+  };
+}

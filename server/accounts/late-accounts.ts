@@ -1,0 +1,140 @@
+/**
+ * Lets a node start while its accounts database is unavailable. If the node has used the database at
+ * PARLEY_POSTGRES_URL before, it starts without waiting for the database. Signed-in users can keep chatting, and only
+ * requests that need accounts are rejected until the database is back. A first start waits for the database, as does a
+ * start with the built-in PostgreSQL.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import type { MetricSample } from '../../core/observe.ts';
+import type { IdentityService, VerificationKeys } from '../../services/identity/contract.ts';
+import { Identity } from '../../services/identity/identity.ts';
+import type { SignInService } from '../../services/identity/sign-in/contract.ts';
+import { SignIn } from '../../services/identity/sign-in/sign-in.ts';
+import { startAccounts, type Accounts, type AccountsOptions } from './accounts.ts';
+import { ActivePeople } from '../monitoring/active-people.ts';
+import { keepKnownKeys, readKnownKeys, type KnownKeysParts } from './known-keys.ts';
+
+/** The maximum time that an unresponsive host can delay startup. */
+const FIRST_MS_MAX = 5000;
+const AGAIN_MS = 2000;
+
+export class LateAccounts {
+  readonly #options: AccountsOptions;
+  readonly #isOwnDatabase: boolean;
+  readonly #known: KnownKeysParts;
+  readonly #active: ActivePeople;
+  /** The latest attempt to open the accounts. */
+  #opening: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+  /** Set while the accounts are open. */
+  opened: Accounts | undefined;
+  /** Delegates to the accounts once they are open. Until then, all calls fail with BACKEND_UNAVAILABLE. */
+  readonly identity: IdentityService = later(Identity, () => this.opened?.identity);
+  readonly signIn: SignInService = later(SignIn, () => this.opened?.identity.signIn);
+
+  constructor(options: AccountsOptions) {
+    const { config, keyWrap } = options;
+    this.#options = options;
+    this.#active = new ActivePeople(options.clock);
+    this.#isOwnDatabase = config.postgresUrl.isEmpty();
+    const url = config.postgresUrl.reveal();
+    this.#known = { dataDir: config.dataDir, wrap: keyWrap, url };
+  }
+
+  /** Resolves to the keys that verify access tokens, once the accounts are open or known to be unavailable. */
+  async start(): Promise<VerificationKeys> {
+    const known = this.#isOwnDatabase ? undefined : readKnownKeys(this.#known);
+    const first = this.#open();
+    if (known === undefined) await first;
+    else {
+      const late = sleep(FIRST_MS_MAX, 'no answer', { ref: false });
+      const away = await Promise.race([first.then(() => undefined, passing), late]);
+      if (away !== undefined) {
+        this.#options.log.warn(
+          "the accounts' database is away: chats go on, sign-ins wait for it",
+          {
+            cause: away,
+          },
+        );
+        void this.#openLater(first);
+        return known;
+      }
+    }
+    return this.identity.verificationKeys();
+  }
+
+  mustBeOpen(): Accounts {
+    if (this.opened !== undefined) return this.opened;
+    throw new ParleyError(
+      'BACKEND_UNAVAILABLE',
+      'the accounts are not open: try again in a moment',
+    );
+  }
+
+  async metrics(): Promise<readonly MetricSample[]> {
+    return this.opened === undefined ? [] : this.#active.metrics(this.opened.administration);
+  }
+
+  /** Stops everything. PostgreSQL is stopped last, within the deadline. Idempotent. */
+  async stop(postgresDeadlineMs?: number): Promise<void> {
+    this.#isStopped = true;
+    await this.opened?.stop(postgresDeadlineMs);
+    // An in-flight attempt closes anything that it opens.
+    await Promise.race([this.#opening, sleep(postgresDeadlineMs ?? 0, undefined, { ref: false })]);
+  }
+
+  async #open(): Promise<void> {
+    const opened = await startAccounts(this.#options);
+    if (this.#isStopped) return opened.stop();
+    if (!this.#isOwnDatabase) keepKnownKeys(this.#known, await opened.identity.verificationKeys());
+    this.opened = opened;
+  }
+
+  async #openLater(first: Promise<void>): Promise<void> {
+    for (let attempt = first; !this.#isStopped; attempt = this.#open()) {
+      const settled = attempt.then(
+        () => true,
+        () => false,
+      );
+      this.#opening = settled;
+      const isOpen = await settled;
+      if (isOpen) {
+        this.#options.log.info("the accounts' database is there again");
+        return;
+      }
+      await sleep(AGAIN_MS, undefined, { ref: false });
+    }
+  }
+}
+
+/** Returns the message of a transient error. Rethrows permanent errors. */
+function passing(thrown: unknown): string {
+  const error = toParleyError(thrown);
+  if ((error.retryAfterMs ?? 0) === 0) throw thrown;
+  return error.message;
+}
+
+function later<T extends object>(part: { readonly prototype: T }, current: () => T | undefined): T {
+  const called =
+    (name: string) =>
+    async (...args: unknown[]): Promise<unknown> => {
+      const opened = current();
+      if (opened === undefined)
+        throw new ParleyError(
+          'BACKEND_UNAVAILABLE',
+          "the accounts' database is away",
+          {},
+          { retryAfterMs: 1000 },
+        );
+      // serveCalls has already checked that the method exists.
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+      return Reflect.apply(Reflect.get(opened, name) as () => unknown, opened, args);
+    };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return new Proxy({} as T, {
+    has: (_, name) => name in part.prototype,
+    // The proxy must not look like a promise, or awaiting it would call `then`.
+    get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : called(name)),
+  });
+}

@@ -1,0 +1,149 @@
+/**
+ * Syncs group membership during single sign-on. Users are added to the groups that the operator has mapped to their
+ * identity provider groups, and removed from groups that they no longer belong to. The log only allows members to
+ * change a group, so each change is made on behalf of the group's longest-standing owner.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { sameBytes } from '../../core/bytes.ts';
+import { COMMAND_KIND } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { ROLE } from '../../core/facts.ts';
+import { parseId, type UserId } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import { Tasks } from '../../core/tasks.ts';
+import type { Stores } from '../../gateways/stores.ts';
+import type { AuditLog } from '../../services/audit/contract.ts';
+import { BrokerReader } from '../broker-client/broker-reader.ts';
+import { chatGroupIn, type SignInConfig } from '../config/sign-in-settings.ts';
+
+interface ProviderGroupsParts {
+  readonly config: Pick<SignInConfig, 'oidcChatGroups'>;
+  /** Returns undefined while the node is starting. */
+  readonly chats: () => Stores | undefined;
+  readonly audit: Pick<AuditLog, 'note'>;
+  readonly log: Logger;
+}
+
+interface Place {
+  readonly userId: UserId;
+  readonly conversationId: string;
+  readonly belongs: boolean;
+}
+
+/** How long a sign-in waits for its groups. Slower work continues in the background. */
+const WAIT_MS = 2_000;
+const SIGN_INS_MAX = 200;
+
+export class ProviderGroups {
+  readonly #parts: ProviderGroupsParts;
+  readonly #tasks: Tasks;
+
+  constructor(parts: ProviderGroupsParts) {
+    this.#parts = parts;
+    this.#tasks = new Tasks({ max: SIGN_INS_MAX, log: parts.log });
+  }
+
+  /**
+   * `groups` lists all groups that the provider reports. Never rejects. Failures are recorded and retried at the next
+   * sign-in.
+   */
+  async follow(userId: UserId, groups: readonly string[]): Promise<void> {
+    const places = this.#placesOf(userId, groups);
+    if (places.length === 0) return;
+    const settled = new Promise<unknown>((done) => {
+      this.#tasks.run('following the groups of the provider', async () =>
+        done(await Promise.all(places.map((place) => this.#settle(place)))),
+      );
+    }).catch((thrown: unknown) => {
+      for (const place of places) this.#failed(place, thrown);
+    });
+    await Promise.race([settled, sleep(WAIT_MS, undefined, { ref: false })]);
+  }
+
+  /** Waits for running work, which ends when the node's Links close. */
+  stop(): Promise<void> {
+    return this.#tasks.stop();
+  }
+
+  /** Several provider groups may map to one local group, and membership in any of them is enough. */
+  #placesOf(userId: UserId, groups: readonly string[]): readonly Place[] {
+    const pairs = this.#parts.config.oidcChatGroups.flatMap((text) => chatGroupIn(text) ?? []);
+    const theirs = pairs.filter(({ group }) => groups.includes(group));
+    return [...new Set(pairs.map((pair) => pair.conversationId))].map((conversationId) => ({
+      userId,
+      conversationId,
+      belongs: theirs.some((pair) => pair.conversationId === conversationId),
+    }));
+  }
+
+  async #settle(place: Place): Promise<void> {
+    try {
+      if (await this.#change(place)) this.#note(place, 'done');
+    } catch (thrown) {
+      // A group that does not exist has no members to remove.
+      if (place.belongs || toParleyError(thrown).reason !== 'CONVERSATION_UNKNOWN')
+        this.#failed(place, thrown);
+    }
+  }
+
+  /** Returns false if no change was needed. */
+  async #change({ userId, conversationId, belongs }: Place): Promise<boolean> {
+    const stores = this.#parts.chats();
+    if (stores === undefined) throw new ParleyError('BACKEND_UNAVAILABLE', 'the node is starting');
+    const broker = new BrokerReader(stores);
+    const key = parseId('cnv', conversationId, 'conversationId');
+    if ((await broker.isMember(key, userId)) === belongs) return false;
+    const user = parseId('usr', userId, 'userId');
+    const head = { timeMs: 0, key, caller: await ownerBeside(broker, key, user, belongs) };
+    const command = encodeCommand(
+      belongs
+        ? { ...head, kind: COMMAND_KIND.addMembers, users: [user], role: ROLE.member }
+        : { ...head, kind: COMMAND_KIND.removeMember, user },
+    );
+    await new Promise<void>((done, fail) =>
+      stores.command(command, (outcome) =>
+        outcome instanceof ParleyError ? fail(outcome) : done(),
+      ),
+    );
+    return true;
+  }
+
+  #failed(place: Place, thrown: unknown): void {
+    const { reason, message: cause } = toParleyError(thrown);
+    const { userId, conversationId } = place;
+    this.#note(place, reason);
+    this.#parts.log.warn('a group does not follow the provider (PARLEY_OIDC_CHAT_GROUPS)', {
+      userId,
+      conversationId,
+      reason,
+      cause,
+    });
+  }
+
+  #note({ userId, conversationId, belongs }: Place, outcome: string): void {
+    const act = belongs ? 'user.group.added' : 'user.group.removed';
+    const details = { group: conversationId };
+    this.#parts.audit.note({ act, by: '', from: 'provider', about: userId, outcome, details });
+  }
+}
+
+/** Returns the owner on whose behalf the user is added or removed. Rejects changes that the server must not make. */
+async function ownerBeside(
+  broker: BrokerReader,
+  key: Uint8Array,
+  user: Uint8Array,
+  isAdding: boolean,
+): Promise<Uint8Array> {
+  const found = await broker.standing.standing(key, { through: 0, changesThrough: 0 });
+  if (found?.conversation?.kind !== 'group')
+    throw new ParleyError('CONVERSATION_UNKNOWN', 'there is no group with this id');
+  // Removal is still allowed. Otherwise a group admin could preserve a user's access by turning on encryption.
+  if (isAdding && found.conversation.encryption === 'mls')
+    throw new ParleyError('ENCRYPTION_MISMATCH', 'only its members change an encrypted group');
+  const [owner] = found.members
+    .filter((member) => member.role === 'owner' && !sameBytes(member.user, user))
+    .toSorted((a, b) => a.joinTimeMs - b.joinTimeMs);
+  if (owner === undefined) throw new ParleyError('LAST_OWNER', 'nobody else owns the group');
+  return owner.user;
+}

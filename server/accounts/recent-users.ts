@@ -1,0 +1,95 @@
+/**
+ * A cache of the profiles that clients read by ID. Each client refetches all users on its screen every few seconds, and
+ * profiles rarely change, so one response from the accounts service can serve all clients. Changes made through this
+ * gateway apply immediately. Changes on other nodes arrive within seconds (people-news.ts).
+ */
+import { BoundedMap } from '../../core/bounded-map.ts';
+import type { Clock } from '../../core/clock.ts';
+import { decodeId, type UserId } from '../../core/ids.ts';
+import type { Caller, IdentityService, Relation, User } from '../../services/identity/contract.ts';
+import { USERS_MAX } from '../../services/identity/profiles.ts';
+import type { Relations } from './relations.ts';
+
+interface Known {
+  readonly user: User;
+  readonly sinceMs: number;
+}
+
+type KeyOf = (id: string) => string;
+
+const FRESH_MS = 30_000;
+const REMEMBERED_MAX = 20_000;
+
+export class RecentUsers {
+  readonly #identity: Pick<IdentityService, 'getUsers'>;
+  readonly #clock: Clock;
+  readonly #relations: Pick<Relations, 'of'>;
+  /** Oldest first. */
+  readonly #known = new BoundedMap<string, Known>(REMEMBERED_MAX);
+  #changes = 0;
+
+  constructor(
+    identity: Pick<IdentityService, 'getUsers'>,
+    clock: Clock,
+    relations: Pick<Relations, 'of'>,
+  ) {
+    this.#identity = identity;
+    this.#clock = clock;
+    this.#relations = relations;
+  }
+
+  /** Has the same results and errors as `getUsers` in the accounts service. */
+  async get(caller: Caller, ids: readonly string[]): Promise<readonly User[]> {
+    if (ids.length > USERS_MAX) return this.#identity.getUsers(caller, ids);
+    const nowMs = this.#clock.monotonicMs();
+    const users: User[] = [];
+    const asked: string[] = [];
+    const keyOf = await this.#keys(caller, ids);
+    for (const id of new Set(ids)) {
+      const known = this.#known.get(keyOf(id));
+      if (known !== undefined && nowMs - known.sinceMs < FRESH_MS) users.push(known.user);
+      else asked.push(id);
+    }
+    if (asked.length > 0) users.push(...(await this.#ask(caller, asked, { nowMs, keyOf })));
+    return users.sort((a, b) => (a.username < b.username ? -1 : 1));
+  }
+
+  changed({ userId }: Pick<Caller, 'userId'>): void {
+    this.#changes++;
+    for (const key of [userId, `=${userId}`, `+${userId}`, `-${userId}`]) this.#known.delete(key);
+  }
+
+  /**
+   * The cache key depends on the viewer. Users see more of their own profile, friends may see more than strangers, and
+   * some users see less.
+   */
+  async #keys(caller: Caller, ids: readonly string[]): Promise<KeyOf> {
+    // Invalid IDs are rejected later, by the accounts lookup.
+    const userIds = ids.filter((id) => decodeId('usr', id) !== undefined);
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    const relations = await this.#relations.of(caller.userId, userIds as UserId[]);
+    const signs = new Map<string, string>(relations.map((one) => [one.userId, signOf(one)]));
+    return (id) => (id === caller.userId ? `=${id}` : `${signs.get(id) ?? ''}${id}`);
+  }
+
+  async #ask(
+    caller: Caller,
+    ids: readonly string[],
+    { nowMs, keyOf }: { readonly nowMs: number; readonly keyOf: KeyOf },
+  ): Promise<readonly User[]> {
+    const changes = this.#changes;
+    const users = await this.#identity.getUsers(caller, ids);
+    // A change arrived in the meantime and the response may predate it, so do not cache the response.
+    if (changes !== this.#changes) return users;
+    for (const user of users) {
+      const key = keyOf(user.userId);
+      this.#known.set(key, { user, sinceMs: nowMs });
+    }
+    return users;
+  }
+}
+
+function signOf({ isBlocked, isFriend }: Relation): string {
+  if (isBlocked) return '-';
+  return isFriend ? '+' : '';
+}

@@ -1,0 +1,59 @@
+/** Sign-in methods beyond a password, expressed in the public API types. */
+import type { IdentityContext } from '../../gateways/ports.ts';
+import type { IdentityMethod } from '../../gateways/api/method-names.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type * as pb from '../../proto/gen/parley/client/v1/sign_in_pb.ts';
+import type { SignInService } from '../../services/identity/sign-in/contract.ts';
+import { authResponse, deviceOf, signedIn } from './identity-shapes.ts';
+
+type Handler = (request: never, context: IdentityContext) => Promise<object>;
+type SignInMethod = Extract<IdentityMethod, `SignIn.${string}`>;
+
+export function signInMethods(
+  service: () => SignInService,
+): Readonly<Record<SignInMethod, Handler>> {
+  return {
+    'SignIn.BeginProvider': async (request: Plain<pb.BeginProviderRequest>) => ({
+      ...(await service().beginProvider(request)),
+    }),
+    'SignIn.BeginPasskey': async () => ({ ...(await service().beginPasskey()) }),
+    'SignIn.Continue': async (request: Plain<pb.ContinueRequest>, { address }) => {
+      const { device, ...step } = request;
+      const entered = await service().continueSignIn({ ...step, ...deviceOf(device) }, { address });
+      return { ...authResponse(entered), recoveryCodes: entered.recoveryCodes };
+    },
+    'SignIn.ForgotPassword': async (request: Plain<pb.ForgotPasswordRequest>, { address }) => {
+      await service().forgotPassword(request, { address });
+      return {};
+    },
+    'SignIn.ResetPassword': async (request: Plain<pb.ResetPasswordRequest>, { address }) => {
+      const { device, ...reset } = request;
+      return authResponse(
+        await service().resetForgotten({ ...reset, ...deviceOf(device) }, { address }),
+      );
+    },
+    'SignIn.GetOwn': async (_request: never, context) => ({
+      ...(await service().ownWays(signedIn(context))),
+    }),
+    'SignIn.SetEmail': async (request: Plain<pb.SetEmailRequest>, context) => ({
+      ticket: await service().setEmail(signedIn(context), request),
+    }),
+    'SignIn.ConfirmEmail': async (request: Plain<pb.ConfirmEmailRequest>, context) => {
+      await service().confirmEmail(signedIn(context), request);
+      return {};
+    },
+    'SignIn.BeginFactor': async (request: Plain<pb.BeginFactorRequest>, context) => ({
+      ...(await service().beginFactor(signedIn(context), request)),
+    }),
+    'SignIn.AddFactor': async (request: Plain<pb.AddFactorRequest>, context) => ({
+      recoveryCodes: await service().addFactor(signedIn(context), request),
+    }),
+    'SignIn.RemoveFactor': async (request: Plain<pb.RemoveFactorRequest>, context) => {
+      await service().removeFactor(signedIn(context), request);
+      return {};
+    },
+    'SignIn.RenewRecoveryCodes': async (request: Plain<pb.RenewRecoveryCodesRequest>, context) => ({
+      recoveryCodes: await service().newRecoveryCodes(signedIn(context), request.password),
+    }),
+  };
+}

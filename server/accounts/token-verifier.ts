@@ -1,0 +1,91 @@
+/** The gateways' TokenVerifier. It caches the keys, so verifying a token does not call another service. */
+import type { Clock, Timers } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { parseId } from '../../core/ids.ts';
+import type { HookVerifier, TokenVerifier, VerifiedHook } from '../../gateways/ports.ts';
+import { BOT } from '../../gateways/api/bots.ts';
+import type { Caller } from '../../gateways/api/caller.ts';
+import type { AccessTokenVerifier } from '../../services/identity/access-token-verifier.ts';
+import type { BotSession, Revocation } from '../../services/identity/contract.ts';
+import { BotSessions } from './bot-sessions.ts';
+
+interface LocalVerifierParts {
+  readonly verifier: AccessTokenVerifier;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /**
+   * The maximum lifetime of a token from its issue time, regardless of the expiry in the token. After this time, all
+   * tokens of a revoked session have expired and the revocation can be discarded. Without this limit, a token issued
+   * under an earlier, longer setting would outlive the revocation.
+   */
+  readonly accessTokenTtlMs: number;
+  /** Looks up bot and webhook tokens in the accounts service. */
+  readonly botSession: (token: string) => Promise<BotSession>;
+}
+
+const PRUNE_PERIOD_MS = 60_000;
+/** The maximum clock skew between the nodes of a cluster. */
+const CLOCK_SLACK_MS = 60_000;
+/** The prefix of bot tokens. Access tokens never have it. */
+const BOT_TOKEN = 'pbt_';
+
+export class LocalVerifier implements TokenVerifier, HookVerifier {
+  readonly #parts: LocalVerifierParts;
+  readonly #bots: BotSessions;
+
+  constructor(parts: LocalVerifierParts) {
+    this.#parts = parts;
+    this.#bots = new BotSessions({
+      ask: parts.botSession,
+      isRevoked: (sessionId) => parts.verifier.isRevoked(sessionId),
+      clock: parts.clock,
+      lifeMs: parts.accessTokenTtlMs,
+    });
+    parts.timers.every(PRUNE_PERIOD_MS, () => parts.verifier.prune(parts.clock.nowMs()));
+  }
+
+  async verify(token: string): Promise<Caller> {
+    if (token.startsWith(BOT_TOKEN)) return botOf(await this.#bots.find(token));
+    const { verifier, clock, accessTokenTtlMs } = this.#parts;
+    const nowMs = clock.nowMs();
+    const claims = verifier.verify(token, nowMs);
+    const { userId, deviceId, sessionId, scope } = claims;
+    const expiresAtMs = Math.min(claims.expireTimeMs, claims.issueTimeMs + accessTokenTtlMs);
+    if (expiresAtMs <= nowMs)
+      throw new ParleyError('TOKEN_EXPIRED', 'the access token has expired: refresh it');
+    return {
+      userId,
+      user: parseId('usr', userId, 'sub'),
+      deviceId,
+      device: parseId('dev', deviceId, 'did'),
+      sessionId,
+      session: parseId('ses', sessionId, 'sid'),
+      scopes: scope.split(' '),
+      expiresAtMs,
+    };
+  }
+
+  async verifyHook(secret: string): Promise<VerifiedHook> {
+    const session = await this.#bots.find(secret);
+    const { conversationId, creatorId } = session;
+    return { caller: botOf(session), conversationId, creatorId };
+  }
+
+  revoke({ sessionId, timeMs }: Revocation): void {
+    this.#parts.verifier.revoke(sessionId, timeMs + this.#parts.accessTokenTtlMs + CLOCK_SLACK_MS);
+  }
+}
+
+/** A bot token expires only when its session ends. */
+function botOf({ userId, deviceId, sessionId, scope }: BotSession): Caller {
+  return {
+    userId,
+    user: parseId('usr', userId, 'userId'),
+    deviceId,
+    device: parseId('dev', deviceId, 'deviceId'),
+    sessionId,
+    session: parseId('ses', sessionId, 'sessionId'),
+    scopes: [scope, BOT],
+    expiresAtMs: Infinity,
+  };
+}

@@ -1,0 +1,180 @@
+/**
+ * Cluster discovery for a node without data. The node copies the cluster identity from any other node that has one. If
+ * all other nodes respond and none of them has an identity, the node with the lowest number bootstraps the cluster. A
+ * node that restarts with an empty disk therefore cannot bootstrap a second cluster. If logs are stored on a log
+ * engine, media storage also holds the identity.
+ *
+ * Two marker files in the data directory survive a crash: `founding` exists until the cluster first serves users, and
+ * `joining` exists until this node's store knows that it must fetch its state from other nodes.
+ */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError } from '../../core/errors.ts';
+import type { Logger } from '../../core/observe.ts';
+import { createFirst } from '../../storage-engine/first-file.ts';
+import { CLUSTER_FILE, type Cluster } from '../storage/cluster.ts';
+import type { Introduction } from '../links/node-links.ts';
+
+export interface JoiningParts {
+  readonly dataDir: string;
+  readonly node: number;
+  /** The nodes that store conversations. Other nodes only query these nodes and never bootstrap a cluster. */
+  readonly nodes: readonly number[];
+  readonly introductionOf: (node: number) => Promise<Introduction | undefined>;
+  /** Reads the copy of the cluster file stored with the snapshots, if there is one. */
+  readonly kept?: () => Promise<string | undefined>;
+  readonly isStopping: () => boolean;
+  readonly log: Logger;
+}
+
+/** A missing file means node 1, as in every single-node data directory. */
+const NUMBER_FILE = 'node-number';
+const ASK_AGAIN_MS = 300;
+const TOLD_EVERY = 30;
+
+/** Resolves when the cluster file exists or this node may create it. Rejects if the node is stopped first. */
+export async function findCluster(parts: JoiningParts): Promise<void> {
+  const { dataDir, node, nodes, introductionOf, isStopping, log } = parts;
+  const others = nodes.filter((other) => other !== node);
+  for (let round = 0; !existsSync(join(dataDir, CLUSTER_FILE)); round++) {
+    if (isStopping())
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        'the node was stopped before it found its cluster',
+      );
+    // Read the stored copy before querying the other nodes. If the copy exists, the node that wrote it will respond,
+    // unless that node is gone.
+    const [kept] = await Promise.allSettled([parts.kept?.()]);
+    const answers = await Promise.all(others.map((other) => introductionOf(other)));
+    const members = answers.filter(
+      (answer): answer is Introduction => (answer?.clusterFile ?? '') !== '',
+    );
+    // A node that was offline while the others were recovered still has the old identity. If a node has an upgrade on
+    // hold or runs the previous version, prefer its file, which all nodes can read.
+    const [known] = members.toSorted((a, b) => epochIn(b) - epochIn(a) || levelIn(a) - levelIn(b));
+    if (known !== undefined) {
+      const isFounding =
+        nodes.includes(node) && members.every((answer) => answer?.isFounding === true);
+      // Write the marker first. Without it, a node that lost its disk would participate as if it still had all its
+      // data.
+      mark(dataDir, isFounding ? 'founding' : 'joining');
+      createFirst(join(dataDir, CLUSTER_FILE), known.clusterFile);
+      return;
+    }
+    if (kept.status === 'rejected') throw kept.reason;
+    if (kept.value !== undefined) return joinCluster(dataDir, kept.value);
+    const silent = others.filter((_, i) => answers[i] === undefined);
+    if (silent.length === 0 && node === Math.min(...nodes)) {
+      mark(dataDir, 'founding');
+      return;
+    }
+    if (round % TOLD_EVERY === 0)
+      log.info('a new node waits for the others to found the cluster', {
+        silent: silent.join(', '),
+      });
+    await sleep(ASK_AGAIN_MS);
+  }
+}
+
+/**
+ * Rejects a bootstrapping node whose setting differs from the founding node's. Its new shards would start with an
+ * election while the other nodes' shards start on the log engine, or vice versa, and both would commit a first entry. A
+ * node that joins later does not start any shards.
+ */
+export function mustFoundAlike(
+  dataDir: string,
+  { beginsOnEngine }: Pick<Cluster, 'beginsOnEngine'>,
+  hasLogUrl: boolean,
+): void {
+  if (!isMarked(dataDir, 'founding') || beginsOnEngine === hasLogUrl) return;
+  throw new ParleyError(
+    'BAD_FIELD',
+    beginsOnEngine
+      ? 'this new cluster was founded with PARLEY_LOG_URL, which this node lacks: give it the same address. To begin without an engine, empty the data directories of all nodes and remove the folder snapshots of media storage'
+      : 'this new cluster was founded without PARLEY_LOG_URL, which this node has: start it without that setting. Once the cluster runs, "parley log move" takes its logs to the engine',
+  );
+}
+
+/** Joins a cluster that predates this data directory. */
+export function joinCluster(dataDir: string, clusterFile: string): void {
+  mark(dataDir, 'joining');
+  createFirst(join(dataDir, CLUSTER_FILE), clusterFile);
+}
+
+/**
+ * A node that does not store conversations rediscovers its cluster on every start, because a recovery changes the
+ * epoch. If the node later stores conversations, the `joining` marker ensures that it fetches them from the other
+ * nodes.
+ */
+export function forgetCluster(dataDir: string): void {
+  if (existsSync(join(dataDir, 'store-0')))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} holds conversations, but PARLEY_ROLES says that this node has none: move it away once the other nodes hold everything (parley node list), or set PARLEY_ROLES back`,
+    );
+  rmSync(join(dataDir, CLUSTER_FILE), { force: true });
+}
+
+/** Whether the other node belongs to the same cluster but has been through a recovery that this node missed. */
+export function isLaterEpoch(other: Introduction, own: Introduction): boolean {
+  return idIn(other) === idIn(own) && epochIn(other) > epochIn(own);
+}
+
+/** Groups the other nodes by cluster and returns the size of the largest cluster other than this node's. */
+export function mostOfAnother(others: readonly Introduction[], own: Introduction): number {
+  const ids = others.map(idIn).filter((id) => id !== undefined && id !== idIn(own));
+  return Math.max(0, ...ids.map((id) => ids.filter((other) => other === id).length));
+}
+
+function idIn({ clusterFile }: Introduction): string | undefined {
+  return /"clusterId":"(\w+)"/.exec(clusterFile)?.[1];
+}
+
+function epochIn({ clusterFile }: Introduction): number {
+  return Number(/"epoch":(\d+)/.exec(clusterFile)?.[1] ?? 0);
+}
+
+function levelIn({ clusterFile }: Introduction): number {
+  return Number(/"level":(\d+)/.exec(clusterFile)?.[1] ?? 0);
+}
+
+/** Builds this node's response to a node that is discovering its cluster. */
+export function introductionFrom(dataDir: string): Introduction {
+  const file = join(dataDir, CLUSTER_FILE);
+  return {
+    clusterFile: existsSync(file) ? readFileSync(file, 'utf8') : '',
+    isFounding: isMarked(dataDir, 'founding'),
+  };
+}
+
+/**
+ * A data directory is permanently tied to one node number, because its votes were cast under that number. Throws if the
+ * configuration specifies a different number.
+ */
+export function keepNodeNumber(dataDir: string, node: number): void {
+  const file = join(dataDir, NUMBER_FILE);
+  const known = existsSync(file) ? Number(readFileSync(file, 'utf8')) : undefined;
+  const isOld = existsSync(join(dataDir, CLUSTER_FILE));
+  const own = known ?? (isOld ? 1 : node);
+  if (own !== node)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} is the data of node ${own}, but PARLEY_NODE_ID says that this is node ${node}`,
+    );
+  if (known === undefined && node !== 1) createFirst(file, `${node}\n`);
+}
+
+type Mark = 'founding' | 'joining';
+
+function mark(dataDir: string, name: Mark): void {
+  writeFileSync(join(dataDir, name), '');
+}
+
+export function isMarked(dataDir: string, name: Mark): boolean {
+  return existsSync(join(dataDir, name));
+}
+
+export function unmark(dataDir: string, name: Mark): void {
+  rmSync(join(dataDir, name), { force: true });
+}

@@ -1,0 +1,174 @@
+/**
+ * `parley recover` starts a new epoch for the data of a stopped node. It is used after restoring an older backup or
+ * losing most nodes. Devices then discard their positions in the old logs and fetch their lists again.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { PackedConversationMachine } from '../../broker/conversation/machine.ts';
+import { beginEpoch } from '../../broker/runtime/new-epoch.ts';
+import { sharedChunk } from '../../core/bytes.ts';
+import { placeShards, survivorsOf } from '../../broker/placement/replica-places.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { ReplicaId } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { NodeDisk } from '../../storage-engine/node-disk.ts';
+import { LocalWal } from '../../storage-engine/wal/local-wal.ts';
+import { WAL_OPTIONS, WalWriter } from '../../storage-engine/wal/wal-writer.ts';
+import { CLUSTER_FILE, RECOVERING_FILE, readCluster, renewCluster } from '../storage/cluster.ts';
+import { brokerNodes, hasRole } from '../config/config.ts';
+import type { Config } from '../config/config-table.ts';
+import { takeDataDirectory } from '../storage/data-directory.ts';
+import { keepNodeNumber } from './joining.ts';
+import { secretWrap } from '../storage/key-wrap.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+import { storeFiles } from '../storage/store-storage.ts';
+import { checkUsedParts } from '../storage/used-parts.ts';
+
+/**
+ * The maximum difference between a supplied epoch and the clock. A mistyped epoch, or an epoch from an earlier
+ * recovery, would exceed it.
+ */
+const EPOCH_GOOD_S = 24 * 3600;
+
+export interface Recovered {
+  readonly epoch: number;
+  /** The nodes that are no longer voters. */
+  readonly left: readonly number[];
+}
+
+interface RecoverOptions {
+  /** If true, data that exists only on other nodes is abandoned. */
+  readonly isForced: boolean;
+  /** The nodes that are recovered together because none of them has all the data. If empty, only this node is recovered. */
+  readonly survivors: readonly number[];
+  /** The new epoch, which must be the same for all survivors. */
+  readonly epoch?: number | undefined;
+  readonly log: Logger;
+}
+
+/**
+ * A new epoch starts on the node's own logs. If an engine were configured, another node that starts without data would
+ * restore the old epoch from the engine's snapshots.
+ */
+export function mustNameNoEngine({ logUrl }: Config): void {
+  if (logUrl.isEmpty()) return;
+  throw new ParleyError(
+    'BAD_FIELD',
+    'this begins a new epoch on logs that the nodes keep themselves: take PARLEY_LOG_URL out of the settings of all nodes first. If only disks were lost, nothing of this is needed: start the nodes empty, and they come back from the engine and the snapshots',
+  );
+}
+
+/** Fails while a server is running on the data. */
+export async function recoverNode(
+  config: Config,
+  { isForced, survivors, epoch: given, log }: RecoverOptions,
+): Promise<Recovered> {
+  const { dataDir } = config;
+  if (!existsSync(join(dataDir, CLUSTER_FILE)))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} is not the data directory of a server that has run: name it with --data-dir or PARLEY_DATA_DIR`,
+    );
+  if (!hasRole(config, 'broker'))
+    throw new ParleyError(
+      'BAD_FIELD',
+      'this node holds no conversations: recover those of PARLEY_CLUSTER_NODES, then start this one anew',
+    );
+  const data = takeDataDirectory(dataDir);
+  try {
+    const keyFile = openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
+    const wrap = secretWrap(keyFile.secret);
+    keepNodeNumber(dataDir, config.nodeId);
+    checkUsedParts(dataDir);
+    const old = readCluster(dataDir, wrap);
+    const beginners = beginnersOf(config, old.shards, survivors);
+    const isBegun = existsSync(join(dataDir, RECOVERING_FILE));
+    const epoch = newEpoch({ old: old.epoch, given, isShared: survivors.length > 0, isBegun });
+    const directory = join(dataDir, 'store-0');
+    const files = storeFiles({ ...config, directory, keyFile, log });
+    const { left } = await renewCluster({ dataDir, cluster: { ...old, epoch }, wrap }, (begins) =>
+      beginEpoch({
+        storage: {
+          ...files,
+          openWal: (recovery, listener) => {
+            const writer = new WalWriter({
+              disk: new NodeDisk(directory),
+              key: files.newLogKey(recovery),
+              tail: recovery.tail,
+              clock: REAL_CLOCK,
+              options: { ...WAL_OPTIONS, segmentBytes: config.walSegmentBytes, reserveBytes: 0 },
+            });
+            writer.start();
+            return new LocalWal({ writer, listener, later: setImmediate });
+          },
+        },
+        beginners,
+        // Each node holds one replica of a shard, and the replica ID is the node's number.
+        replica: config.nodeId as ReplicaId,
+        epoch,
+        isForced,
+        machine: () => new PackedConversationMachine({ newChunk: sharedChunk }),
+        begins,
+      }),
+    );
+    return { epoch, left };
+  } finally {
+    data.release();
+  }
+}
+
+interface EpochWanted {
+  readonly old: number;
+  readonly given: number | undefined;
+  /** True if several nodes must agree on the same epoch. */
+  readonly isShared: boolean;
+  /** True if the command was interrupted, possibly just before it finished. */
+  readonly isBegun: boolean;
+}
+
+/**
+ * Epochs are derived from the clock, because the same backup may be restored twice and the new epoch must be one that
+ * devices have never seen.
+ */
+function newEpoch({ old, given, isShared, isBegun }: EpochWanted): number {
+  const fresh = Math.max(Math.floor(REAL_CLOCK.nowMs() / 1000), old + 1);
+  if (given === undefined && !isShared) return fresh;
+  if (given === old && isBegun) return old;
+  if (given === old)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `this node has begun epoch ${old} already: nothing is to do`,
+    );
+  if (given !== undefined && given > old && Math.abs(given - fresh) <= EPOCH_GOOD_S) return given;
+  throw new ParleyError(
+    'BAD_FIELD',
+    `all survivors have to name the same new epoch, for this recovery alone: add --epoch ${fresh} here and on the others. Each shard goes on from one of them, so they should have run together last`,
+  );
+}
+
+/** Returns the node that takes over each shard. Every survivor computes the same result from the same node list. */
+function beginnersOf(
+  config: Config,
+  shards: number,
+  survivors: readonly number[],
+): readonly ReplicaId[] {
+  const { nodeId, clusterReplicas: replicas } = config;
+  if (survivors.length === 0) return Array.from({ length: shards }, () => nodeId as ReplicaId);
+  const nodes = brokerNodes(config) as ReplicaId[];
+  const unknown = survivors.filter((node) => !nodes.some((known) => known === node));
+  if (unknown.length > 0 || !survivors.includes(nodeId))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `--survivors names nodes of PARLEY_CLUSTER_NODES, which still lists the lost ones, and among them this node, ${nodeId}`,
+    );
+  const places = placeShards({ shards, nodes, replicas });
+  const beginners = survivorsOf(places, survivors as readonly ReplicaId[]);
+  const lost = [...beginners.keys()].filter((shard) => beginners[shard] === undefined);
+  if (lost.length > 0)
+    throw new ParleyError(
+      'SHARD_UNAVAILABLE',
+      `none of these nodes holds shard ${lost.join(', ')}: bring back one more node, or restore backups of the nodes`,
+    );
+  return beginners.filter((node) => node !== undefined);
+}

@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { beforeEach, describe, it } from 'mocha';
+import { SILENT } from '../../core/observe.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import type { Introduction } from '../links/node-links.ts';
+import { RecoveryWatch } from './recovery-watch.ts';
+
+function nodeOf(clusterId: string, epoch: number): Introduction {
+  return { clusterFile: JSON.stringify({ clusterId, epoch }), isFounding: false };
+}
+
+describe('a broker node', () => {
+  let time: VirtualTime;
+  let watch: RecoveryWatch;
+  let ofSecond: Introduction | undefined;
+  /** The response of node 3. */
+  let answer: Introduction | Error | undefined;
+  let asked: number;
+  let linked: number[];
+  let ends: number;
+  let errors: string[];
+
+  beforeEach(() => {
+    [time, answer, asked, ends, errors] = [new VirtualTime(), undefined, 0, 0, []];
+    [linked, ofSecond] = [[], undefined];
+    watch = new RecoveryWatch({
+      others: [2, 3],
+      linked: () => Promise.resolve(linked),
+      own: () => nodeOf('aa', 5),
+      introductionOf: async (node) => {
+        asked++;
+        if (answer instanceof Error) throw answer;
+        return node === 3 ? answer : ofSecond;
+      },
+      timers: time,
+      log: { ...SILENT, error: (message) => void errors.push(message) },
+      end: () => void ends++,
+    });
+  });
+
+  it('exits with the reason, without opening a log, if the cluster was recovered without it', async () => {
+    answer = nodeOf('aa', 6);
+    await assert.rejects(watch.admit(), /opens no log/);
+    assert.equal(ends, 1);
+    assert.match(errors.join(), /from before the cluster was recovered.*move its data directory/);
+  });
+
+  it('exits when a recovered node responds later, even after a failed query', async () => {
+    await watch.admit();
+    answer = new Error('the thread is busy');
+    await time.advance(10_000);
+    assert.equal(ends, 0);
+    answer = nodeOf('aa', 6);
+    await time.advance(2000);
+    assert.equal(ends, 1);
+  });
+
+  it('keeps running alongside nodes from its own epoch, an older epoch, another cluster or no cluster', async () => {
+    const empty = { clusterFile: '', isFounding: false };
+    for (answer of [nodeOf('aa', 5), nodeOf('aa', 4), nodeOf('bb', 6), empty]) {
+      await watch.admit();
+      await time.advance(2000);
+    }
+    assert.deepEqual([ends, errors, asked], [0, [], 16]);
+  });
+
+  it('exits if most nodes belong to the same other cluster, but not if they disagree', async () => {
+    [answer, ofSecond] = [nodeOf('bb', 1), nodeOf('cc', 1)];
+    await watch.admit();
+    assert.equal(ends, 0);
+    ofSecond = nodeOf('bb', 1);
+    await time.advance(2000);
+    assert.equal(ends, 1);
+    assert.match(errors.join(), /belong to another cluster/);
+  });
+
+  it('queries only the nodes that have no Link to it', async () => {
+    linked = [2, 3];
+    await watch.admit();
+    await time.advance(10_000);
+    assert.equal(asked, 0);
+    linked = [2];
+    await time.advance(2000);
+    assert.equal(asked, 1);
+  });
+
+  it('queries no nodes before it is admitted or after it stops', async () => {
+    await time.advance(10_000);
+    assert.equal(asked, 0);
+    await watch.admit();
+    watch.stop();
+    await time.advance(10_000);
+    assert.equal(asked, 2);
+  });
+});

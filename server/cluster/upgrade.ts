@@ -1,0 +1,24 @@
+/**
+ * Decides whether a start finalizes an upgrade or keeps it on hold. Formats that older servers cannot read are gated by
+ * feature levels, which rise only to the level that every node advertises. A node with the upgrade on hold advertises
+ * its pre-upgrade level.
+ */
+import { FEATURE_LEVEL_MAX } from '../../broker/conversation/features.ts';
+import type { Logger } from '../../core/observe.ts';
+import type { Cluster } from '../storage/cluster.ts';
+import type { Config } from '../config/config-table.ts';
+
+/** Returns the cluster with the feature level for this start. The level must be persisted before it is advertised or used. */
+export function withLevel(stored: Cluster, upgrade: Config['upgrade'], log: Logger): Cluster {
+  if (stored.level === FEATURE_LEVEL_MAX) return stored;
+  const levels = { before: stored.level, known: FEATURE_LEVEL_MAX };
+  if (upgrade === 'finish') {
+    log.info('the upgrade is finished here: older versions will refuse this data', levels);
+    return { ...stored, level: FEATURE_LEVEL_MAX };
+  }
+  log.warn(
+    'the upgrade is held: the version before can still use this data, and what it does not know is refused; to finish, start with PARLEY_UPGRADE=finish',
+    levels,
+  );
+  return stored;
+}

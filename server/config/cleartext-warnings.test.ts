@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'mocha';
+import { cleartextWarning, cleartextWarnings } from './cleartext-warnings.ts';
+import { Secret } from '../../services/system/secret.ts';
+
+describe('cleartext connection warnings', () => {
+  it('include the setting, the host and the fix, but never the password', async () => {
+    const expected = {
+      'kafka://localhost?ca=/ca.pem': /^ca= in SETTING has no effect.*kafkas:/,
+      'kafka://ana:hunter2@localhost,two': /^SETTING .*cleartext to Kafka at two:9092.*kafkas:/,
+      'postgres://ana:hunter2@localhost,two/chat':
+        /cleartext to the database at two: .*sslmode=verify-full to SETTING/,
+      'postgres://ana:hunter2@one/chat?sslmode=require': /at one .*verify-full to SETTING/,
+    };
+    for (const [url, pattern] of Object.entries(expected)) {
+      const warning = (await cleartextWarning(url, 'SETTING')) ?? '';
+      assert.match(warning, pattern);
+      assert.doesNotMatch(warning, /hunter2/);
+    }
+  });
+
+  it('are omitted with TLS, for local connections, and when the URL opts out', async () => {
+    for (const url of [
+      ...['', 'kafkas://one?ca=/ca.pem', 'kafka://localhost,127.0.0.1:9093,[::1]:9092'],
+      ...['postgres://localhost/chat', 'postgres:///chat?host=/run/postgresql'],
+      ...['postgres://one/chat?sslmode=verify-full', 'postgres://one/chat?sslmode=disable'],
+      'postgres://one/chat?sslrootcert=/no/ca.pem',
+    ])
+      assert.equal(await cleartextWarning(url, 'SETTING'), undefined, url);
+  });
+
+  it('cover the event copy and the log engine', async () => {
+    const url = new Secret('kafka://one');
+    const warnings = await cleartextWarnings({ kafkaUrl: url, logUrl: url });
+    assert.deepEqual(
+      warnings.map((warning) => warning.split(' ')[0]),
+      ['PARLEY_KAFKA_URL', 'PARLEY_LOG_URL'],
+    );
+  });
+});

@@ -1,0 +1,161 @@
+/**
+ * The frozen, fully populated slices of the configuration that each module receives. Modules declare the shape that
+ * they need, and these slices match structurally, so modules do not have to import the server's types.
+ */
+import { FEATURES } from '../../gateways/api/offered.ts';
+import type { Cluster } from '../storage/cluster.ts';
+import type { Config, SignupMode } from './config-table.ts';
+import { takesFiles } from './media-settings.ts';
+
+type SignInSlice = Pick<
+  Config,
+  | 'passwords'
+  | 'publicUrl'
+  | 'allowedOrigins'
+  | 'oidcName'
+  | 'oidcLink'
+  | 'oidcUsernameDomain'
+  | 'oidcRequiredGroup'
+  | 'oidcAdminGroup'
+  | 'signupDomains'
+  | 'signupsPerHour'
+  | 'secondFactor'
+>;
+
+export interface IdentitySlice extends SignInSlice {
+  readonly signup: SignupMode;
+  readonly tokenIssuer: string;
+  readonly accessTokenTtlMs: number;
+  readonly refreshTtlMs: number;
+  readonly refreshTotalTtlMs: number;
+  readonly passwordQueueMax: number;
+  readonly loginFailuresMax: number;
+  readonly loginWindowMs: number;
+  readonly vaultBytesMax: number;
+  readonly erasedMs: number;
+}
+
+interface ConnectionSlice {
+  readonly helloTimeoutMs: number;
+  readonly pingIntervalMs: number;
+  readonly pingTimeoutMs: number;
+  readonly frameRate: number;
+  readonly frameBurst: number;
+  readonly requestRate: number;
+  readonly rateLimits: 'on' | 'off';
+  readonly inflightRequestsMax: number;
+  readonly inflightSendsMax: number;
+  readonly socketBufferSoftBytes: number;
+  readonly socketBufferHardBytes: number;
+  readonly connectionsMax: number;
+  readonly groupHeadsMembersMin: number;
+  readonly syncTokenTtlMs: number;
+}
+
+interface EdgeSlice {
+  readonly host: string;
+  readonly httpPort: number;
+  readonly wsPort: number;
+  readonly httpIdleTimeoutMs: number;
+  readonly tlsCertFile: string;
+  readonly tlsKeyFile: string;
+  readonly allowedOrigins: readonly string[];
+  readonly trustedProxies: readonly string[];
+  readonly publicUrl: string;
+  readonly webSocketUrl: string;
+  readonly gatewayUrl: string;
+  readonly region: string;
+}
+
+export function edgeSlice(config: Config): EdgeSlice {
+  return pick(config, [
+    'host',
+    'httpPort',
+    'wsPort',
+    'httpIdleTimeoutMs',
+    'tlsCertFile',
+    'tlsKeyFile',
+    'allowedOrigins',
+    'trustedProxies',
+    'publicUrl',
+    'webSocketUrl',
+    'gatewayUrl',
+    'region',
+  ]);
+}
+
+export function identitySlice(config: Config): IdentitySlice {
+  return pick(config, [
+    'signup',
+    'tokenIssuer',
+    'accessTokenTtlMs',
+    'refreshTtlMs',
+    'refreshTotalTtlMs',
+    'passwordQueueMax',
+    'loginFailuresMax',
+    'loginWindowMs',
+    'vaultBytesMax',
+    'passwords',
+    'publicUrl',
+    'allowedOrigins',
+    'oidcName',
+    'oidcLink',
+    'oidcUsernameDomain',
+    'oidcRequiredGroup',
+    'oidcAdminGroup',
+    'erasedMs',
+    'signupDomains',
+    'signupsPerHour',
+    'secondFactor',
+  ]);
+}
+
+export function connectionSlice(config: Config): ConnectionSlice {
+  return pick(config, [
+    'helloTimeoutMs',
+    'pingIntervalMs',
+    'pingTimeoutMs',
+    'frameRate',
+    'frameBurst',
+    'requestRate',
+    'rateLimits',
+    'inflightRequestsMax',
+    'inflightSendsMax',
+    'socketBufferSoftBytes',
+    'socketBufferHardBytes',
+    'connectionsMax',
+    'groupHeadsMembersMin',
+    'syncTokenTtlMs',
+  ]);
+}
+
+/** Returns a live view of the given settings. A worker thread receives a snapshot of their values. */
+function pick<N extends keyof Config>(config: Config, names: readonly N[]): Pick<Config, N> {
+  const slice: Partial<Pick<Config, N>> = {};
+  for (const name of names)
+    Object.defineProperty(slice, name, { enumerable: true, get: () => config[name] });
+  // Every name in N was defined above, which Partial cannot express.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return Object.freeze(slice) as Pick<Config, N>;
+}
+
+/** Returns the features of this version that are enabled on this server. */
+export function offeredFeatures(
+  config: Config,
+  { encryptionDefault }: Pick<Cluster, 'encryptionDefault'>,
+): readonly string[] {
+  const { featuresOff, presence } = config;
+  const mode = config.encryption === 'auto' ? encryptionDefault : config.encryption;
+  const encryption = featuresOff.includes('encryption') ? 'off' : mode;
+  const off: readonly string[] = [
+    ...featuresOff,
+    ...(presence === 'off' ? ['presence'] : []),
+    ...(encryption === 'on' ? [] : ['encryption']),
+    ...(encryption === 'off' ? ['optionalEncryption'] : []),
+    // A link preview's image is a file.
+    ...(takesFiles(config) && !featuresOff.includes('media') ? [] : ['media', 'cards']),
+    // Guests join through invitation links.
+    ...(featuresOff.includes('invites') ? ['guests'] : []),
+  ];
+  return FEATURES.filter((name) => !off.includes(name));
+}

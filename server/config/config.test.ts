@@ -1,0 +1,276 @@
+import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
+import { describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
+import { FRAME_BYTES_MAX } from '../../storage-engine/wal/frame.ts';
+import { configDocument } from './config-document.ts';
+import { identitySlice, connectionSlice, offeredFeatures } from './config-slices.ts';
+import { CONFIG_SECTIONS } from './config-document.ts';
+import { CONFIG_TABLE } from './config-table.ts';
+import {
+  configNames,
+  envNameOf,
+  flagNameOf,
+  loadConfig,
+  type ConfigSources,
+  type LoadedConfig,
+} from './config.ts';
+import { defaultConfig } from '../testing/default-config.ts';
+
+function load(given: Partial<ConfigSources>): LoadedConfig {
+  const readText = (): string => assert.fail('no file was named');
+  return loadConfig({ flags: [], env: {}, workingDir: '/srv', readText, ...given });
+}
+
+function problemsOf(given: Partial<ConfigSources>): string[] {
+  try {
+    load(given);
+  } catch (thrown) {
+    assert.ok(thrown instanceof ParleyError);
+    assert.equal(thrown.reason, 'BAD_FIELD');
+    return thrown.message.split('\n- ').slice(1);
+  }
+  assert.fail('it was accepted');
+}
+
+describe('configuration', () => {
+  it('rejects a public URL with a path at startup instead of serving a blank page', () => {
+    const env = { PARLEY_PUBLIC_URL: 'https://example.org/chat' };
+    const [problem = ''] = problemsOf({ env });
+    assert.match(problem, /PARLEY_PUBLIC_URL.* is not a valid URL without a path/);
+    const { config } = load({ env: { PARLEY_PUBLIC_URL: 'https://chat.example.org:8443/' } });
+    assert.equal(config.publicUrl, 'https://chat.example.org:8443/');
+  });
+
+  it('rejects a send hook URL that contains a username at startup instead of never calling it', () => {
+    const settings = (url: string): Partial<ConfigSources> => ({
+      env: { PARLEY_SEND_HOOK_URL: url, PARLEY_SEND_HOOK_SECRET: 'a secret of the operator' },
+    });
+    assert.match(
+      problemsOf(settings('https://me:word@rules.example/'))[0] ?? '',
+      /SEND_HOOK_URL.* without a user name/,
+    );
+    const url = 'http://10.0.0.7:9000/check?for=a@b';
+    assert.equal(load(settings(url)).config.sendHookUrl, url);
+  });
+
+  it('defaults to a working single server that listens only on this machine', () => {
+    const { config, warnings } = load({});
+    assert.equal(config.host, '127.0.0.1');
+    assert.equal(config.httpPort, 8080);
+    assert.equal(config.dataDir, '/srv/data');
+    assert.equal(config.keyFile, '/srv/data.key');
+    assert.equal(config.shards, 16);
+    assert.ok(config.postgresUrl.isEmpty());
+    assert.deepEqual(warnings, []);
+    assert.ok(Object.isFrozen(config));
+  });
+
+  describe('reports incompatible roles', () => {
+    const nodes = { PARLEY_CLUSTER_NODES: '1=a:1,2=b:1', PARLEY_CLUSTER_GATEWAYS: '4=d:1' };
+    const accounts = { PARLEY_POSTGRES_URL: 'postgresql://db/parley' };
+    const four = { ...nodes, PARLEY_NODE_ID: '4' };
+    const cases: readonly [string, Readonly<Record<string, string>>, RegExp | undefined][] = [
+      ['a gateway', { ...four, ...accounts, PARLEY_ROLES: 'gateway' }, undefined],
+      ['a broker, which needs no accounts', { ...nodes, PARLEY_ROLES: 'broker' }, undefined],
+      ['a node that does both beside them', { ...nodes, ...accounts }, undefined],
+      ['no role', { PARLEY_ROLES: '' }, /names no role/],
+      [
+        'an unknown one',
+        { PARLEY_ROLES: 'master' },
+        /PARLEY_ROLES: "master" is not a list of roles/,
+      ],
+      ['a first node that holds nothing', { PARLEY_ROLES: 'gateway' }, /name those that hold/],
+      ['a lone broker', { PARLEY_ROLES: 'broker' }, /name those that hold/],
+      [
+        'a gateway without accounts',
+        { ...four, PARLEY_ROLES: 'gateway' },
+        /set PARLEY_POSTGRES_URL/,
+      ],
+      [
+        'a gateway in its list that holds data',
+        { ...four, ...accounts },
+        /set PARLEY_ROLES=gateway/,
+      ],
+      [
+        'a gateway that the list takes for a broker',
+        { ...nodes, ...accounts, PARLEY_ROLES: 'gateway' },
+        /node 1 holds no conversations: name it in PARLEY_CLUSTER_GATEWAYS/,
+      ],
+      [
+        'a number of two nodes',
+        { ...nodes, ...accounts, PARLEY_CLUSTER_GATEWAYS: '2=d:1' },
+        /name a node twice/,
+      ],
+    ];
+    for (const [title, env, problem] of cases)
+      it(title, () => {
+        if (problem === undefined) load({ env });
+        else assert.match(problemsOf({ env }).join('\n'), problem);
+      });
+  });
+
+  it('prefers a flag to a variable, and a variable to the default', () => {
+    const env = { PARLEY_HTTP_PORT: '9000', PARLEY_SIGNUP: 'invite' };
+    const { config } = load({ env, flags: ['--http-port', '0'] });
+    assert.equal(config.httpPort, 0);
+    assert.equal(config.signup, 'invite');
+  });
+
+  it('derives the key file path from the data directory unless it is set', () => {
+    assert.equal(load({ env: { PARLEY_DATA_DIR: '/var/x' } }).config.keyFile, '/var/x.key');
+    const env = { PARLEY_DATA_DIR: '/var/x', PARLEY_KEY_FILE: 'k' };
+    assert.equal(load({ env }).config.keyFile, '/srv/k');
+  });
+
+  it('reports every problem at once, with the name that was used to set it', () => {
+    const problems = problemsOf({
+      env: {
+        PARLEY_HTTP_PORT: '70000',
+        PARLEY_SIGNUP: 'maybe',
+        PARLEY_ALLOWED_ORIGINS: 'https://a.example,nonsense/',
+        PARLEY_TRUSTED_PROXIES: '10.0.0.0/8, 10.0.0.0/33',
+        PARLEY_GROUP_MEMBERS_MAX: '1e3',
+      },
+      flags: ['--shards', '0', '--colour', 'red'],
+    });
+    assert.equal(problems.length, 8);
+    const all = problems.join('\n');
+    assert.match(all, /PARLEY_HTTP_PORT: "70000" is not a whole number from 0 to 65535 \(port\)/);
+    assert.match(all, /PARLEY_SIGNUP: "maybe" is none of open, invite, closed/);
+    assert.match(all, /PARLEY_ALLOWED_ORIGINS/);
+    assert.match(
+      all,
+      /PARLEY_TRUSTED_PROXIES: "[^"]*" is not a list of addresses or CIDR ranges separated by commas/,
+    );
+    assert.match(all, /PARLEY_GROUP_MEMBERS_MAX/);
+    assert.match(all, /--shards: "0"/);
+    assert.match(all, /--colour: there is no such flag/);
+  });
+
+  it('rejects settings that contradict each other', () => {
+    assert.match(
+      problemsOf({ env: { PARLEY_FRAME_RATE: '500', PARLEY_FRAME_BURST: '10' } }).join(),
+      /PARLEY_FRAME_RATE must not exceed PARLEY_FRAME_BURST/,
+    );
+    assert.match(problemsOf({ env: { PARLEY_KEY_FILE: '/srv/data/key' } }).join(), /every backup/);
+    assert.match(problemsOf({ env: { PARLEY_WS_PORT: '8080' } }).join(), /must differ/);
+    const byName = {
+      PARLEY_OIDC_ISSUER: 'https://login.example.org',
+      PARLEY_OIDC_CLIENT_ID: 'parley',
+      PARLEY_OIDC_LINK: 'username',
+    };
+    assert.match(problemsOf({ env: byName }).join(), /anybody could make the account/);
+    for (const issuer of [
+      'https://accounts.google.com',
+      'https://login.microsoftonline.com/common/v2.0',
+    ])
+      for (const name of ['PARLEY_OIDC_USERNAME_DOMAIN', 'PARLEY_OIDC_TRUSTED_EMAIL_DOMAINS']) {
+        const env = { ...byName, PARLEY_OIDC_ISSUER: issuer, [name]: 'example.org' };
+        assert.match(problemsOf({ env }).join(), /anyone can create an account/);
+      }
+    for (const pair of ['crew', 'crew=Crew', '=cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt'])
+      assert.match(
+        problemsOf({ env: { PARLEY_OIDC_CHAT_GROUPS: pair } }).join(),
+        /is not a list of pairs like crew=cnv_/,
+      );
+    assert.equal(load({ env: { ...byName, PARLEY_PASSWORDS: 'off' } }).config.signup, 'open');
+    assert.match(
+      problemsOf({ env: { PARLEY_NODE_TLS_CA_FILE: 'ca.pem' } }).join(),
+      /PARLEY_NODE_TLS_CERT_FILE, .* are set together/,
+    );
+  });
+
+  it('ensures that everything allowed to wait for one sync fits in one log frame', () => {
+    for (const name of ['uncommittedShardBytesMax', 'uncommittedStoreBytesMax'] as const) {
+      const entry = CONFIG_TABLE[name];
+      assert.ok(entry.type === 'integer' && entry.max <= FRAME_BYTES_MAX, name);
+    }
+  });
+
+  it('uses the encryption setting, or the data directory default if it is not set', () => {
+    const offers = (env: Record<string, string>, encryptionDefault: 'optional' | 'off'): string =>
+      offeredFeatures(load({ env }).config, { encryptionDefault })
+        .filter((name) => /encryption/i.test(name))
+        .join();
+    assert.equal(offers({}, 'optional'), 'optionalEncryption');
+    assert.equal(offers({}, 'off'), '');
+    assert.equal(offers({ PARLEY_ENCRYPTION: 'optional' }, 'off'), 'optionalEncryption');
+    assert.equal(offers({ PARLEY_ENCRYPTION: 'on' }, 'off'), 'encryption,optionalEncryption');
+    assert.equal(offers({ PARLEY_ENCRYPTION: 'off' }, 'optional'), '');
+    assert.equal(offers({ PARLEY_FEATURES_OFF: 'encryption' }, 'optional'), '');
+  });
+
+  it('reports a flag without a value instead of crashing', () => {
+    assert.match(problemsOf({ flags: ['--http-port'] }).join(), /--http-port/);
+  });
+
+  it('prints a secret as [redacted] everywhere and has no flag for it', () => {
+    const url = 'postgresql://u:hunter2@db/parley';
+    const { config } = load({ env: { PARLEY_POSTGRES_URL: url } });
+    assert.equal(config.postgresUrl.reveal(), url);
+    const seen = [inspect(config), JSON.stringify(config), `${config.postgresUrl.toString()}`];
+    for (const text of seen) assert.ok(!text.includes('hunter2') && text.includes('[redacted]'));
+    assert.match(problemsOf({ flags: ['--postgres-url', url] }).join(), /no such flag/);
+  });
+
+  it('reads a secret from a file, and does not echo an invalid secret in the error', () => {
+    const env = { PARLEY_POSTGRES_URL_FILE: 'pg' };
+    const readText = (path: string): string => (path === '/srv/pg' ? 'postgres://x/y\n' : '');
+    assert.equal(load({ env, readText }).config.postgresUrl.reveal(), 'postgres://x/y');
+    const wrong = problemsOf({ env: { PARLEY_POSTGRES_URL: 'mysql://hunter2' } }).join();
+    assert.ok(!wrong.includes('hunter2'));
+    const missing = problemsOf({
+      env,
+      readText: () => {
+        throw Object.assign(new Error('no'), { code: 'ENOENT' });
+      },
+    });
+    assert.deepEqual(missing, ['PARLEY_POSTGRES_URL_FILE: cannot read pg (ENOENT)']);
+  });
+
+  it('only warns about an unknown PARLEY_ variable, so that typos are visible and unrelated variables are harmless', () => {
+    const { warnings } = load({
+      env: { PARLEY_HTPP_PORT: '1', PARLEY_POSTGRES_URL_FILE: undefined },
+    });
+    assert.match(warnings.join(), /PARLEY_HTPP_PORT is set but there is no such setting/);
+  });
+
+  it('documents every entry, keeps it within its bounds, and derives its names', () => {
+    for (const name of configNames()) {
+      const entry = CONFIG_TABLE[name];
+      assert.ok(entry.doc.length > 20 && entry.doc.endsWith('.'), name);
+      if (entry.type === 'integer')
+        assert.ok(entry.default >= entry.min && entry.default <= entry.max, name);
+      assert.ok(configDocument().includes(`\`${envNameOf(name)}\``), name);
+    }
+    assert.equal(envNameOf('accessTokenTtlMs'), 'PARLEY_ACCESS_TOKEN_TTL_MS');
+    assert.equal(flagNameOf('httpPort'), '--http-port');
+    for (const [first] of CONFIG_SECTIONS) assert.ok(configNames().includes(first));
+  });
+
+  it('produces frozen, fully populated slices that can be passed to a worker thread', () => {
+    const config = defaultConfig({ dataDir: '/tmp/x' });
+    assert.equal(config.keyFile, '/tmp/x.key');
+    for (const slice of [identitySlice(config), connectionSlice(config)]) {
+      assert.ok(Object.isFrozen(slice));
+      for (const value of Object.values(slice)) assert.notEqual(value, undefined);
+      assert.deepEqual(structuredClone(slice), slice);
+    }
+  });
+});
+
+describe('email settings', () => {
+  it('report only the setting that is missing', () => {
+    const PARLEY_SMTP_URL = 'smtp://mail.example.org';
+    const requested = (env: Record<string, string>): readonly string[] | null =>
+      problemsOf({ env: { PARLEY_SMTP_URL, ...env } })
+        .join()
+        .match(/PARLEY_(MAIL_FROM|PUBLIC_URL)/g);
+    assert.deepEqual(requested({ PARLEY_MAIL_FROM: 'chat@example.org' }), ['PARLEY_PUBLIC_URL']);
+    assert.deepEqual(requested({ PARLEY_PUBLIC_URL: 'https://chat.example.org' }), [
+      'PARLEY_MAIL_FROM',
+    ]);
+    assert.deepEqual(requested({}), ['PARLEY_MAIL_FROM', 'PARLEY_PUBLIC_URL']);
+  });
+});

@@ -1,0 +1,380 @@
+/**
+ * Loads the configuration and validates it against the table (config-table.ts). Flags override the environment, which
+ * overrides the defaults. All problems are reported at once, and the result is frozen and fully populated. Other
+ * modules never read process.env. Instead, each module receives its own slice of the configuration (config-slices.ts).
+ */
+import { resolve } from 'node:path';
+import { Command } from 'commander';
+import { codeOf, ParleyError } from '../../core/errors.ts';
+import type { ConfigEntry } from './config-entry.ts';
+import { CLUSTER_NODE, CONFIG_TABLE, type Config, type Role } from './config-table.ts';
+import { Secret } from '../../services/system/secret.ts';
+import { signInProblems } from './sign-in-settings.ts';
+
+export type { Config } from './config-table.ts';
+
+/** The sources of settings. Tests supply their own. */
+export interface ConfigSources {
+  /** The arguments after the program name. */
+  readonly flags: readonly string[];
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly workingDir: string;
+  /** Reads a `<NAME>_FILE` secret. Throws if the file cannot be read. */
+  readonly readText: (path: string) => string;
+  /** Reads the settings file next to the data directory (settings-file.ts). The environment takes precedence over it. */
+  readonly settingsBeside?: (dataDir: string) => ConfigSources['env'];
+}
+
+/** The source of a setting's value. `file` is the settings file next to the data directory. */
+export type ConfigOrigin = 'flag' | 'environment' | 'file' | 'default';
+export type ConfigOrigins = Readonly<Record<keyof Config, ConfigOrigin>>;
+
+export interface LoadedConfig {
+  readonly config: Config;
+  readonly origins: ConfigOrigins;
+  /** Problems that do not prevent startup, such as an unknown PARLEY_ variable. */
+  readonly warnings: readonly string[];
+}
+
+type ConfigName = keyof Config;
+type Value = string | number | readonly string[] | Secret;
+
+/** Returns the setting names in table order. */
+export function configNames(): readonly ConfigName[] {
+  return Object.keys(CONFIG_TABLE).filter((name): name is ConfigName =>
+    Object.hasOwn(CONFIG_TABLE, name),
+  );
+}
+
+/** `httpPort` → `PARLEY_HTTP_PORT`. */
+export function envNameOf(name: ConfigName): string {
+  return `PARLEY_${name.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}`;
+}
+
+/** `httpPort` → `--http-port`. */
+export function flagNameOf(name: ConfigName): string {
+  return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+/** Returns a commander command with all flags, for `--help` and for parsing. */
+export function configCommand(name: string): Command {
+  const command = new Command(name).allowUnknownOption().allowExcessArguments();
+  for (const setting of configNames()) {
+    const entry = CONFIG_TABLE[setting];
+    if (entry.type === 'secret') continue;
+    const doc = `${entry.doc.split('. ')[0]} (${envNameOf(setting)})`;
+    command.option(`${flagNameOf(setting)} <${entry.unit === '' ? 'value' : entry.unit}>`, doc);
+  }
+  return command;
+}
+
+/** Returns the fully populated configuration. Throws a single BAD_FIELD whose message lists every problem, one per line. */
+export function loadConfig(given: ConfigSources): LoadedConfig {
+  const problems: string[] = [];
+  const flags = readFlags(given.flags, problems);
+  const sources = { ...given, env: withSettingsBeside(given, flags['dataDir']) };
+  const values: Record<string, Value> = {};
+  const origins: Record<string, ConfigOrigin> = {};
+  for (const name of configNames()) {
+    const entry: ConfigEntry = CONFIG_TABLE[name];
+    const flag = flags[name];
+    const named =
+      typeof flag === 'string'
+        ? { source: flagNameOf(name), text: flag }
+        : fromEnvironment(name, entry, sources, problems);
+    origins[name] = originOf(named?.source, given.env);
+    values[name] =
+      named === undefined
+        ? valueOf(entry, defaultText(entry), sources.workingDir)
+        : checked(named, entry, sources.workingDir, problems);
+  }
+  const config = filled(values);
+  if (problems.length === 0) checkTogether(config, problems);
+  // A misspelled name is often the reason why another setting is missing.
+  if (problems.length > 0) problems.push(...unknownVariables(sources.env));
+  if (problems.length > 0)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the configuration is not valid:\n- ${problems.join('\n- ')}`,
+    );
+  // Every name in the table was assigned an origin above.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const known = Object.freeze(origins) as ConfigOrigins;
+  const warnings = [...unknownVariables(sources.env), ...idleVariables(sources.env, given.env)];
+  return { config: Object.freeze(config), origins: known, warnings };
+}
+
+/** Applies changed settings, given as strings, and returns the new configuration along with any problems. */
+export function changedConfig(
+  config: Config,
+  texts: ReadonlyMap<ConfigName, string>,
+): { readonly config: Config; readonly problems: readonly string[] } {
+  const problems: string[] = [];
+  const values: Record<string, Value> = { ...config };
+  for (const [name, text] of texts)
+    values[name] = checked({ source: envNameOf(name), text }, CONFIG_TABLE[name], '/', problems);
+  const changed = filled(values);
+  if (problems.length === 0) checkTogether(changed, problems);
+  return { config: Object.freeze(changed), problems };
+}
+
+function originOf(source: string | undefined, env: ConfigSources['env']): ConfigOrigin {
+  if (source === undefined) return 'default';
+  if (source.startsWith('--')) return 'flag';
+  return env[source] === undefined ? 'file' : 'environment';
+}
+
+function withSettingsBeside(
+  { env, workingDir, settingsBeside }: ConfigSources,
+  flag: unknown,
+): ConfigSources['env'] {
+  const named = typeof flag === 'string' ? flag : env[envNameOf('dataDir')];
+  const beside = settingsBeside?.(resolve(workingDir, named ?? CONFIG_TABLE.dataDir.default));
+  // Setting only a secret's `_FILE` variable in the environment is enough to override the secret.
+  const kept = Object.entries(beside ?? {}).filter(([name]) => env[`${name}_FILE`] === undefined);
+  return { ...Object.fromEntries(kept), ...env };
+}
+
+interface Given {
+  /** The setting's name as the user wrote it, for error messages. */
+  readonly source: string;
+  readonly text: string;
+}
+
+function fromEnvironment(
+  name: ConfigName,
+  entry: ConfigEntry,
+  sources: ConfigSources,
+  problems: string[],
+): Given | undefined {
+  const env = envNameOf(name);
+  const text = sources.env[env];
+  const file = entry.type === 'secret' ? sources.env[`${env}_FILE`] : undefined;
+  if (text !== undefined && file !== undefined)
+    problems.push(`set ${env} or ${env}_FILE, not both`);
+  if (text !== undefined) return { source: env, text };
+  if (file === undefined) return undefined;
+  try {
+    return {
+      source: `${env}_FILE`,
+      text: sources.readText(resolve(sources.workingDir, file)).trim(),
+    };
+  } catch (cause) {
+    const code = codeOf(cause) ?? 'error';
+    problems.push(`${env}_FILE: cannot read ${file} (${code})`);
+    return undefined;
+  }
+}
+
+function readFlags(flags: readonly string[], problems: string[]): Record<string, unknown> {
+  const command = configCommand('parley').exitOverride();
+  command.configureOutput({ writeErr: () => undefined });
+  try {
+    const { operands, unknown } = command.parseOptions([...flags]);
+    for (const left of [...operands, ...unknown]) problems.push(`${left}: there is no such flag`);
+  } catch (cause) {
+    problems.push(cause instanceof Error ? cause.message.replace(/^error: /, '') : 'bad flags');
+  }
+  return command.opts();
+}
+
+/**
+ * Returns the value. If it is invalid, adds a line to `problems` and returns the default, so that the other settings
+ * are still validated.
+ */
+function checked(given: Given, entry: ConfigEntry, dir: string, problems: string[]): Value {
+  const wrong = problemOf(entry, given.text);
+  if (wrong === undefined) return valueOf(entry, given.text, dir);
+  const shown = entry.type === 'secret' ? 'its value' : JSON.stringify(given.text);
+  problems.push(`${given.source}: ${shown} ${wrong}`);
+  return valueOf(entry, defaultText(entry), dir);
+}
+
+function problemOf(entry: ConfigEntry, text: string): string | undefined {
+  switch (entry.type) {
+    case 'integer': {
+      const number = /^-?\d{1,15}$/.test(text.trim()) ? Number(text) : Number.NaN;
+      if (number >= entry.min && number <= entry.max) return undefined;
+      return `is not a whole number from ${entry.min} to ${entry.max} (${entry.unit})`;
+    }
+    case 'choice':
+      return entry.choices.includes(text) ? undefined : `is none of ${entry.choices.join(', ')}`;
+    case 'list':
+      return listOf(text).every((item) => entry.pattern.test(item))
+        ? undefined
+        : `is not a list of ${entry.unit} separated by commas`;
+    case 'path':
+      return text.includes('\0') ? 'is not a path' : undefined;
+    case 'text':
+    case 'secret':
+      return entry.pattern.test(text) ? undefined : `is not a valid ${entry.unit || 'value'}`;
+  }
+}
+
+function valueOf(entry: ConfigEntry, text: string, workingDir: string): Value {
+  switch (entry.type) {
+    case 'integer':
+      return Number(text);
+    case 'list':
+      return Object.freeze(listOf(text));
+    case 'path':
+      return text === '' ? '' : resolve(workingDir, text);
+    case 'secret':
+      return new Secret(text);
+    case 'choice':
+    case 'text':
+      return text;
+  }
+}
+
+/** Returns the non-default settings in environment variable format. */
+export function settingsIn(config: Config): ReadonlyMap<ConfigName, string> {
+  const texts = configNames().map((name) => [name, textOf(config[name])] as const);
+  return new Map(texts.filter(([name, text]) => text !== defaultText(CONFIG_TABLE[name])));
+}
+
+/** Returns the value in environment variable format. */
+export function textOf(value: Config[ConfigName]): string {
+  return value instanceof Secret ? value.reveal() : String(value);
+}
+
+function defaultText(entry: ConfigEntry): string {
+  return entry.type === 'list' ? entry.default.join(',') : String(entry.default);
+}
+
+function listOf(text: string): string[] {
+  return text
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '');
+}
+
+/** The only place where validated values are given the table's static types. */
+function filled(values: Record<string, Value>): Config {
+  // Decode boundary: each value was produced by its own CONFIG_TABLE entry, whose type is EntryOf<Config[name]>.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const config = values as unknown as Config;
+  return config.keyFile === '' ? { ...config, keyFile: `${config.dataDir}.key` } : config;
+}
+
+/** Validates constraints between settings. */
+function checkTogether(config: Config, problems: string[]): void {
+  const atMost = (low: ConfigName, high: ConfigName): void => {
+    if (Number(config[low]) > Number(config[high]))
+      problems.push(`${envNameOf(low)} must not exceed ${envNameOf(high)}`);
+  };
+  atMost('accessTokenTtlMs', 'refreshTtlMs');
+  atMost('refreshTtlMs', 'refreshTotalTtlMs');
+  atMost('socketBufferSoftBytes', 'socketBufferHardBytes');
+  atMost('frameRate', 'frameBurst');
+  atMost('uncommittedShardBytesMax', 'uncommittedStoreBytesMax');
+  atMost('walSegmentBytes', 'walBytesMax');
+  if (config.keyFile.startsWith(`${config.dataDir}/`))
+    problems.push(
+      `${envNameOf('keyFile')} lies inside the data directory, so every backup would hold the key beside the data`,
+    );
+  if ((config.tlsCertFile === '') !== (config.tlsKeyFile === ''))
+    problems.push('PARLEY_TLS_CERT_FILE and PARLEY_TLS_KEY_FILE are set together or not at all');
+  const nodeTls = [config.nodeTlsCertFile, config.nodeTlsKeyFile, config.nodeTlsCaFile];
+  if (nodeTls.includes('') && nodeTls.some((file) => file !== ''))
+    problems.push(
+      'PARLEY_NODE_TLS_CERT_FILE, PARLEY_NODE_TLS_KEY_FILE and PARLEY_NODE_TLS_CA_FILE are set together or not at all',
+    );
+  if ((config.sendHookUrl === '') !== config.sendHookSecret.isEmpty())
+    problems.push(
+      'PARLEY_SEND_HOOK_URL and PARLEY_SEND_HOOK_SECRET are set together or not at all',
+    );
+  problems.push(...signInProblems(config));
+  checkPush(config, problems);
+  checkCluster(config, problems);
+  const ports = [config.httpPort, config.wsPort, config.grpcPort].filter((port) => port !== 0);
+  if (new Set(ports).size < ports.length)
+    problems.push('PARLEY_HTTP_PORT, PARLEY_WS_PORT and PARLEY_GRPC_PORT must differ');
+}
+
+function checkPush(config: Config, problems: string[]): void {
+  const { apnsTopic, apnsCertFile, apnsKeyFile, apnsKeyId, apnsTeamId } = config;
+  const proof = [apnsKeyFile, apnsKeyId, apnsTeamId];
+  const isProved = apnsCertFile === '' ? !proof.includes('') : proof.every((part) => part === '');
+  const isUnset = [apnsTopic, apnsCertFile, ...proof].every((part) => part === '');
+  if (!isUnset && (apnsTopic === '' || !isProved))
+    problems.push(
+      'for notifications on iOS set PARLEY_APNS_TOPIC, and either PARLEY_APNS_KEY_FILE, PARLEY_APNS_KEY_ID and PARLEY_APNS_TEAM_ID, or PARLEY_APNS_CERT_FILE',
+    );
+}
+
+function checkCluster(config: Config, problems: string[]): void {
+  const { nodeId, clusterNodes, clusterGateways } = config;
+  if (config.roles.length === 0) problems.push('PARLEY_ROLES names no role');
+  if (clusterNodes.length === 0) {
+    if (!hasRole(config, 'broker') || !hasRole(config, 'gateway') || clusterGateways.length > 0)
+      problems.push(
+        'roles are spread over the nodes of a cluster: name those that hold conversations in PARLEY_CLUSTER_NODES',
+      );
+    return;
+  }
+  if (clusterAddresses(config).size < clusterNodes.length + clusterGateways.length)
+    problems.push('PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS name a node twice');
+  const isGatewayAlone = addressesIn(clusterGateways).has(nodeId);
+  if (hasRole(config, 'broker') && isGatewayAlone)
+    problems.push(
+      `PARLEY_CLUSTER_GATEWAYS says that node ${nodeId} holds no conversations: set PARLEY_ROLES=gateway, or name it in PARLEY_CLUSTER_NODES`,
+    );
+  else if (hasRole(config, 'broker') && !brokerNodes(config).includes(nodeId))
+    problems.push(`PARLEY_CLUSTER_NODES does not name node ${nodeId}, which this one is`);
+  if (!hasRole(config, 'broker') && !isGatewayAlone)
+    problems.push(
+      `PARLEY_ROLES says that node ${nodeId} holds no conversations: name it in PARLEY_CLUSTER_GATEWAYS, and not in PARLEY_CLUSTER_NODES`,
+    );
+  if (config.postgresUrl.isEmpty() && config.roles.some((role) => role !== 'broker'))
+    problems.push('nodes of a cluster share their accounts: set PARLEY_POSTGRES_URL');
+}
+
+export function hasRole({ roles }: Pick<Config, 'roles'>, role: Role): boolean {
+  return roles.includes(role);
+}
+
+/** Returns the roles as nodes advertise them. An empty list means both broker and gateway. */
+export function toldRoles(config: Pick<Config, 'roles'>): readonly Role[] {
+  return hasRole(config, 'broker') && hasRole(config, 'gateway') ? [] : config.roles;
+}
+
+/** Returns the numbers of the nodes that store conversations. */
+export function brokerNodes({ clusterNodes, nodeId }: Config): readonly number[] {
+  return clusterNodes.length === 0 ? [nodeId] : [...addressesIn(clusterNodes).keys()];
+}
+
+/** Returns each cluster node's address by node number. Empty for a single node. */
+export function clusterAddresses(config: Config): ReadonlyMap<number, string> {
+  return addressesIn([...config.clusterNodes, ...config.clusterGateways]);
+}
+
+function addressesIn(entries: readonly string[]): ReadonlyMap<number, string> {
+  return new Map(
+    entries.map((entry) => {
+      const [, number = '', address = ''] = CLUSTER_NODE.exec(entry) ?? [];
+      return [Number(number), address];
+    }),
+  );
+}
+
+function unknownVariables(env: ConfigSources['env']): string[] {
+  const known = new Set(
+    configNames().flatMap((name) => [envNameOf(name), `${envNameOf(name)}_FILE`]),
+  );
+  return Object.keys(env)
+    .filter((name) => name.startsWith('PARLEY_') && !known.has(name))
+    .sort()
+    .map((name) => `${name} is set but there is no such setting`);
+}
+
+/** The settings file is not part of the environment, so Node and libraries never see its variables. */
+function idleVariables(withFile: ConfigSources['env'], env: ConfigSources['env']): string[] {
+  return Object.keys(withFile)
+    .filter((name) => !name.startsWith('PARLEY_') && !Object.hasOwn(env, name))
+    .sort()
+    .map(
+      (name) =>
+        `${name} has no effect in the file beside the data directory: set it in the server's environment`,
+    );
+}

@@ -1,0 +1,50 @@
+/**
+ * A settings file next to the data directory (`data.env` for `data`). It has one NAME='value' per line, a format that
+ * systemd and shells can also read. `parley join` writes it.
+ */
+import { readFileSync } from 'node:fs';
+import { parseEnv } from 'node:util';
+import { codeOf, ParleyError } from '../../core/errors.ts';
+import { textOf } from '../../services/history/file-text.ts';
+
+export function settingsFileOf(dataDir: string): string {
+  return `${dataDir}.env`;
+}
+
+/** Returns an empty object if the file does not exist. */
+export function settingsBeside(dataDir: string): Readonly<Record<string, string | undefined>> {
+  const file = settingsFileOf(dataDir);
+  let text: string;
+  try {
+    text = textOf(readFileSync(file));
+  } catch (cause) {
+    const code = codeOf(cause) ?? String(cause);
+    if (code === 'ENOENT' || code === 'ENOTDIR') return {};
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the settings in ${file} cannot be read (${code}): check its owner`,
+      {},
+      { cause },
+    );
+  }
+  // The file is UTF-16 without a byte order mark. Ignoring its settings could expose a server that is meant to be
+  // private.
+  if (text.includes('\0'))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the settings in ${file} cannot be read, because the file contains NUL characters: save it as UTF-8`,
+    );
+  return parseEnv(text);
+}
+
+export function settingsText(settings: Readonly<Record<string, string>>): string {
+  return Object.entries(settings)
+    .map(([name, value]) => `${name}=${quoted(name, value)}\n`)
+    .join('');
+}
+
+function quoted(name: string, value: string): string {
+  const mark = [`'`, `"`].find((one) => !value.includes(one));
+  if (mark !== undefined && !/[\r\n]/.test(value)) return `${mark}${value}${mark}`;
+  throw new ParleyError('BAD_FIELD', `${name} has quotes or breaks that no file of settings holds`);
+}

@@ -1,0 +1,110 @@
+/** admin.v1 calls over gRPC. Requests and responses are passed as bytes, and services/admin/admin-calls.ts has the codecs. */
+import {
+  Metadata,
+  status,
+  type Client,
+  type sendUnaryData,
+  type Server,
+  type ServerUnaryCall,
+  type ServiceError,
+} from '@grpc/grpc-js';
+import type { DescMethod } from '@bufbuild/protobuf';
+import { isReason, ParleyError } from '../../core/errors.ts';
+import { truncate } from '../../core/texts.ts';
+import { refusalOf, serviceError } from '../../gateways/grpc/grpc-calls.ts';
+
+/** `operator` is the OS username of the user who runs the command. It is empty for commands from an older version. */
+export type AnswerCall = (
+  method: DescMethod,
+  request: Uint8Array,
+  operator: string,
+) => Promise<Uint8Array>;
+
+const OPERATOR = 'parley-operator';
+const NAME_MAX = 100;
+
+const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes);
+
+export function addMethods(
+  server: Server,
+  methods: readonly DescMethod[],
+  answer: AnswerCall,
+): void {
+  for (const method of methods) {
+    const definition = {
+      path: pathOf(method),
+      requestStream: false,
+      responseStream: false,
+      requestSerialize: asBuffer,
+      requestDeserialize: asBuffer,
+      responseSerialize: asBuffer,
+      responseDeserialize: asBuffer,
+    };
+    const handle = (
+      { request, metadata }: ServerUnaryCall<Uint8Array, Uint8Array>,
+      done: sendUnaryData<Uint8Array>,
+    ): void => {
+      answer(method, request, operatorIn(metadata)).then(
+        (response) => done(null, response),
+        (error: unknown) => done(serviceError(refusalOf(error))),
+      );
+    };
+    server.addService({ [method.name]: definition }, { [method.name]: handle });
+  }
+}
+
+/** Rejects with the returned error, or with the result of `silence` if there is no response. */
+export function callMethod(
+  client: Client,
+  method: DescMethod,
+  request: Uint8Array,
+  options: {
+    readonly deadlineMs: number;
+    /** The caller's name, unless the caller is another node. */
+    readonly operator?: string;
+    readonly silence: (error: ServiceError | null) => ParleyError;
+  },
+): Promise<Uint8Array> {
+  const deadline = Date.now() + options.deadlineMs;
+  const metadata = new Metadata();
+  // Names may contain characters that are not allowed in a header.
+  metadata.set(OPERATOR, encodeURIComponent(options.operator ?? ''));
+  return new Promise((done, fail) => {
+    client.makeUnaryRequest<Uint8Array, Uint8Array>(
+      pathOf(method),
+      asBuffer,
+      asBuffer,
+      request,
+      metadata,
+      { deadline },
+      (error, response) => {
+        if (error === null && response !== undefined) done(response);
+        else fail(refusalIn(error) ?? options.silence(error));
+      },
+    );
+  });
+}
+
+function operatorIn(metadata: Metadata): string {
+  const [name] = metadata.get(OPERATOR);
+  try {
+    return typeof name === 'string' ? truncate(decodeURIComponent(name), NAME_MAX) : '';
+  } catch {
+    return '';
+  }
+}
+
+/** Whether the peer runs a version that does not have the method. */
+export function isUnknownMethod(error: ServiceError | null): boolean {
+  return error?.code === status.UNIMPLEMENTED;
+}
+
+function refusalIn(error: ServiceError | null): ParleyError | undefined {
+  const [reason] = error?.metadata.get('parley-reason') ?? [];
+  if (error === null || typeof reason !== 'string' || !isReason(reason)) return undefined;
+  return new ParleyError(reason, error.details.replace(`${reason}: `, ''));
+}
+
+function pathOf(method: DescMethod): string {
+  return `/${method.parent.typeName}/${method.name}`;
+}

@@ -1,0 +1,128 @@
+/**
+ * The protocol that a new machine uses to request to join the cluster. It runs on the node-to-node port as a separate
+ * TLS application protocol, because the machine does not have a certificate yet. The machine sends one line containing
+ * the proof of its join code, and receives one JSON response.
+ */
+import type { X509Certificate } from 'node:crypto';
+import { connect, type TLSSocket } from 'node:tls';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { hostIn, portIn } from './node-address.ts';
+import { fingerprintOf, ownFault } from './node-trust.ts';
+import { proofOf, type JoinCode } from './join-code.ts';
+
+/** `sealed` is the base64-encoded payload, which is decrypted with the join code. */
+type JoinAnswer = { readonly sealed: string } | { readonly refusal: string };
+
+/** The ALPN name of this protocol. Nodes running an older version reject it. */
+export const JOIN_PROTOCOL = 'parley-join/1';
+
+const LINE_CHARS_MAX = 100;
+const ANSWER_CHARS_MAX = 1024 * 1024;
+const LINE_MS = 5000;
+/** The timeout is long because the node first queries all other nodes, and some may be unavailable. */
+const ANSWER_MS = 15_000;
+
+/** The node's side of the protocol. Disconnects clients that time out or send too much data. */
+export function answerJoin(
+  socket: TLSSocket,
+  redeem: (proof: string) => Promise<Uint8Array>,
+): void {
+  const say = (answer: JoinAnswer): unknown => socket.end(JSON.stringify(answer));
+  const late = setTimeout(() => socket.destroy(), LINE_MS);
+  const wholly = setTimeout(() => socket.destroy(), LINE_MS + ANSWER_MS);
+  let said = '';
+  const read = (chunk: Buffer): void => {
+    said += chunk.toString('latin1');
+    if (said.length > LINE_CHARS_MAX) return void socket.destroy();
+    if (!said.endsWith('\n')) return;
+    clearTimeout(late);
+    socket.off('data', read).resume();
+    redeem(said.trim()).then(
+      (sealed) => say({ sealed: Buffer.from(sealed).toString('base64') }),
+      (error: unknown) => say({ refusal: toParleyError(error).message }),
+    );
+  };
+  socket.on('data', read);
+  socket.on('error', () => socket.destroy());
+  socket.on('close', () => {
+    clearTimeout(late);
+    clearTimeout(wholly);
+  });
+}
+
+/**
+ * The new machine's side of the protocol. Returns the payload, still encrypted. Does not send anything to a node whose
+ * certificate is signed by a different CA.
+ */
+export async function askToJoin(code: JoinCode, nowMs: () => number): Promise<Uint8Array> {
+  const { address, secret } = code;
+  const answer = answerIn(await exchanged(code, `${proofOf(secret)}\n`, nowMs), address);
+  if ('refusal' in answer) throw new ParleyError('BAD_FIELD', answer.refusal);
+  return Buffer.from(answer.sealed, 'base64');
+}
+
+function exchanged(code: JoinCode, line: string, nowMs: () => number): Promise<string> {
+  const { address } = code;
+  const socket = connect({
+    host: hostIn(address),
+    port: portIn(address),
+    ALPNProtocols: [JOIN_PROTOCOL],
+    // The certificate is verified below, against the CA identified in the join code.
+    rejectUnauthorized: false,
+  });
+  return new Promise((done, fail) => {
+    const end = (error: ParleyError): void => {
+      fail(error);
+      socket.destroy();
+    };
+    const late = setTimeout(() => end(unreachable(address, 'it does not answer')), ANSWER_MS);
+    let said = '';
+    socket.on('secureConnect', () => {
+      const fault = faultOf(socket.getPeerX509Certificate(), code, nowMs());
+      if (fault === undefined) socket.write(line);
+      else end(new ParleyError('BAD_FIELD', `${address} is not to be trusted: ${fault}`));
+    });
+    socket.setEncoding('utf8').on('data', (text: string) => {
+      said += text;
+      if (said.length > ANSWER_CHARS_MAX) end(unreachable(address, 'its answer has no end'));
+    });
+    socket.on('error', ({ message }) => end(unreachable(address, message)));
+    socket.on('close', () => {
+      clearTimeout(late);
+      done(said);
+    });
+  });
+}
+
+function faultOf(
+  certificate: X509Certificate | undefined,
+  { authority, address }: JoinCode,
+  nowMs: number,
+): string | undefined {
+  const issuer = certificate?.issuerCertificate;
+  if (certificate === undefined || issuer === undefined || !fingerprintOf(issuer).equals(authority))
+    return 'the authority of its certificate is not the one of the cluster that made the code';
+  const pems = { cert: certificate.toString(), ca: issuer.toString(), key: '' };
+  return ownFault(pems, hostIn(address), nowMs);
+}
+
+function answerIn(said: string, address: string): JoinAnswer {
+  try {
+    const answer: unknown = JSON.parse(said);
+    if (typeof answer === 'object' && answer !== null) {
+      if ('sealed' in answer && typeof answer.sealed === 'string') return { sealed: answer.sealed };
+      if ('refusal' in answer && typeof answer.refusal === 'string')
+        return { refusal: answer.refusal };
+    }
+  } catch {
+    // A truncated response is reported below.
+  }
+  throw unreachable(address, 'it ended the connection without an answer');
+}
+
+function unreachable(address: string, why: string): ParleyError {
+  return new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    `the node at ${address} cannot be asked (${why}): see that it runs, and that this machine reaches that port`,
+  );
+}

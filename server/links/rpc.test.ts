@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { MessageChannel } from 'node:worker_threads';
+import { after, describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
+import { SILENT } from '../../core/observe.ts';
+import { callsTo, serveCalls } from './rpc.ts';
+
+interface Adder {
+  add(a: number, b: number): Promise<number>;
+  refuse(): Promise<void>;
+  fault(): Promise<void>;
+  missing(): Promise<void>;
+}
+
+describe('calls between threads', () => {
+  const { port1, port2 } = new MessageChannel();
+  after(() => port1.close());
+  serveCalls(port1, SILENT, {
+    add: async (a: number, b: number) => a + b,
+    refuse: async () => {
+      throw new ParleyError('ROLE_REQUIRED', 'only owners', { role: 'owner' }, { retryAfterMs: 5 });
+    },
+    fault: () => {
+      throw new TypeError('a secret detail');
+    },
+  });
+  const adder = callsTo<Adder>(port2);
+
+  it('match each response to its call, in any order', async () => {
+    assert.deepEqual(await Promise.all([adder.add(1, 2), adder.add(3, 4)]), [3, 7]);
+  });
+  it('propagate an error with its reason, details and retry delay', async () => {
+    await assert.rejects(adder.refuse(), {
+      reason: 'ROLE_REQUIRED',
+      details: { role: 'owner' },
+      retryAfterMs: 5,
+    });
+  });
+  it('reveal no details of an internal error', async () => {
+    await assert.rejects(adder.fault(), (error: ParleyError) => {
+      assert.equal(error.reason, 'INVARIANT');
+      assert.doesNotMatch(error.message, /secret/);
+      return true;
+    });
+  });
+  it('time out at the deadline, except for calls that have no time limit', async () => {
+    const channel = new MessageChannel();
+    const slow = (): Promise<string> =>
+      new Promise((done) => setTimeout(() => done('recovered'), 60));
+    serveCalls(channel.port1, SILENT, { start: slow, metrics: slow });
+    const store = callsTo<{ start(): Promise<string>; metrics(): Promise<string> }>(channel.port2, {
+      unbounded: ['start'],
+      deadlineMs: 5,
+    });
+    await assert.rejects(store.metrics(), { reason: 'DEADLINE' });
+    assert.equal(await store.start(), 'recovered');
+    channel.port1.close();
+  });
+  it('reject an unknown method', async () => {
+    await assert.rejects(adder.missing(), { reason: 'PROTOCOL_UNSUPPORTED' });
+  });
+});

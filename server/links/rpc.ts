@@ -1,0 +1,119 @@
+/**
+ * RPC between threads for calls that are not on the hot path: identity, health and metrics. A MessagePort carries {id,
+ * method, argument} one way and {id, result | error} back. ParleyErrors are preserved. Any other error becomes
+ * INVARIANT and is logged in the thread that threw it.
+ */
+import type { MessagePort } from 'node:worker_threads';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { decodeError, encodeError } from '../../core/link-payload.ts';
+import type { Logger } from '../../core/observe.ts';
+
+const PENDING_MAX = 4096;
+const DEADLINE_MS = 30_000;
+
+interface Request {
+  readonly id: number;
+  readonly method: string;
+  readonly args: readonly unknown[];
+}
+
+interface Response {
+  readonly id: number;
+  readonly result?: unknown;
+  readonly error?: Uint8Array;
+}
+
+/**
+ * Dispatches calls arriving on the port to the methods of `targets`. Arguments and results must be
+ * structured-cloneable. If several targets have the same method, the first target wins.
+ */
+export function serveCalls(port: MessagePort, log: Logger, ...targets: readonly object[]): void {
+  port.on('message', (request: Request) => {
+    void answer(targets, request, log).then((response) => port.postMessage(response));
+  });
+}
+
+async function answer(
+  targets: readonly object[],
+  request: Request,
+  log: Logger,
+): Promise<Response> {
+  try {
+    const target = targets.find((one) => request.method in one);
+    const method: unknown = target && Reflect.get(target, request.method);
+    if (typeof method !== 'function')
+      throw new ParleyError('PROTOCOL_UNSUPPORTED', `no method ${request.method}`);
+    const result: unknown = await Reflect.apply(method, target, request.args);
+    return { id: request.id, result };
+  } catch (error) {
+    const refusal = toParleyError(error);
+    if (refusal.reason === 'INVARIANT')
+      log.error('call failed', { method: request.method, cause: String(refusal.cause) });
+    return { id: request.id, error: encodeError(refusal) };
+  }
+}
+
+/** Arguments that are transferred to the other thread instead of being copied. */
+const moved = new WeakSet<object>();
+
+/** Marks a port argument to be transferred with the call. */
+export function transferred(port: MessagePort): MessagePort {
+  moved.add(port);
+  return port;
+}
+
+interface CallOptions<T> {
+  /** Methods without a deadline. They run until they finish or the other thread exits. */
+  readonly unbounded?: readonly (keyof T & string)[];
+  /** The deadline for all other methods. */
+  readonly deadlineMs?: number;
+}
+
+/** Returns a proxy for the methods that the other thread serves. Every method returns a promise. */
+export function callsTo<T extends object>(port: MessagePort, options: CallOptions<T> = {}): T {
+  const deadlineMs = options.deadlineMs ?? DEADLINE_MS;
+  const unbounded = new Set<string>(options.unbounded);
+  const pending = new Map<
+    number,
+    {
+      done: (value: unknown) => void;
+      fail: (error: unknown) => void;
+      timer: NodeJS.Timeout | undefined;
+    }
+  >();
+  let next = 1;
+  port.on('message', (response: Response) => {
+    const call = pending.get(response.id);
+    if (call === undefined) return;
+    pending.delete(response.id);
+    clearTimeout(call.timer);
+    if (response.error === undefined) call.done(response.result);
+    else call.fail(decodeError(response.error));
+  });
+  const invoke = (method: string, args: readonly unknown[]): Promise<unknown> => {
+    if (pending.size >= PENDING_MAX)
+      return Promise.reject(
+        new ParleyError('OVERLOADED', 'too many calls are under way', {}, { retryAfterMs: 1000 }),
+      );
+    const id = next++;
+    return new Promise((done, fail) => {
+      const late = (): void => {
+        pending.delete(id);
+        fail(new ParleyError('DEADLINE', `${method} took longer than ${deadlineMs} ms`));
+      };
+      const timer = unbounded.has(method) ? undefined : setTimeout(late, deadlineMs).unref();
+      pending.set(id, { done, fail, timer });
+      const transfer = args.filter(
+        (arg): arg is MessagePort => typeof arg === 'object' && arg !== null && moved.has(arg),
+      );
+      port.postMessage({ id, method, args } satisfies Request, transfer);
+    });
+  };
+  return new Proxy({} as T, {
+    get: (_target, name) =>
+      // The proxy must not be thenable, or awaiting it would call `then` on the other thread.
+      typeof name === 'symbol' || name === 'then'
+        ? undefined
+        : (...args: unknown[]) => invoke(name, args),
+  });
+}

@@ -1,0 +1,226 @@
+/**
+ * `npm run cluster` and `parley cluster`: runs three or more nodes on this machine, each in its own process, behind a
+ * single address and with one embedded PostgreSQL for their accounts. Use it to see which failures a cluster survives.
+ * To survive a machine failure, nodes must run on separate machines.
+ *
+ * - <data dir>/node-1, -2, -3: each node's data
+ * - node-<n>.log: each node's log
+ * - <data dir>/postgres: the shared accounts database
+ * - <data dir>.key: the shared key
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { ParleyError } from '../core/errors.ts';
+import { addressOf } from '../gateways/listening.ts';
+import { WEBSOCKET_PATH } from '../gateways/wire.ts';
+import { openKeyFile } from '../storage-engine/key-file.ts';
+import { takeDataDirectory, processUsing, type DataDirectory } from './storage/data-directory.ts';
+import { EmbeddedPostgres, postgresUrlOf } from './postgres/embedded-postgres.ts';
+import { isAlive, waitUntil } from './postgres/postmaster.ts';
+import { REAL_RANDOM } from '../services/system/real-time.ts';
+import { forPeople, runService, type Service, type ServiceParts } from './run.ts';
+import { reachable } from './threads/web-socket-url.ts';
+import { FrontDoor } from './local-cluster/front-door.ts';
+import { LOOPBACK, nodePorts, type NodePorts } from './local-cluster/node-ports.ts';
+import { NodeProcess } from './local-cluster/node-process.ts';
+
+const NODES_MIN = 3;
+const NODES_MAX = 9;
+const NODES_FLAG = /^--nodes(?:=(.*))?$/;
+/** PostgreSQL is stopped after the nodes. */
+const POSTGRES_STOP_MS = 6_000;
+
+/** `given` holds the settings for all nodes and the node count, such as `--nodes 5`. This function exits the process itself. */
+export async function runCluster(name: string, given: readonly string[]): Promise<void> {
+  const { flags, count } = withoutCount(given);
+  await runService({
+    name,
+    flags,
+    defaults: { PARLEY_DATA_DIR: 'data-cluster' },
+    moreStopMs: 2 * POSTGRES_STOP_MS,
+    open: (parts) => new LocalCluster(parts, flags, count),
+  });
+}
+
+function withoutCount(given: readonly string[]): {
+  readonly flags: readonly string[];
+  readonly count: number | undefined;
+} {
+  const at = given.findIndex((flag) => NODES_FLAG.test(flag));
+  if (at < 0) return { flags: given, count: undefined };
+  const inFlag = NODES_FLAG.exec(given[at] ?? '')?.[1];
+  const count = Number(inFlag ?? given[at + 1]);
+  if (!Number.isInteger(count) || count < NODES_MIN || count > NODES_MAX)
+    throw new ParleyError('BAD_FIELD', `--nodes takes a number from ${NODES_MIN} to ${NODES_MAX}`);
+  return { flags: given.toSpliced(at, inFlag === undefined ? 2 : 1), count };
+}
+
+/** A node that already has data stores some of the conversations, so it is always started. */
+function nodeIds(dataDir: string, count: number | undefined): readonly number[] {
+  const ids = (last: number): number[] => Array.from({ length: last }, (_, i) => i + 1);
+  const known = ids(NODES_MAX).filter((id) => existsSync(join(dataDir, `node-${id}`)));
+  const last = Math.max(NODES_MIN, ...known);
+  if (count !== undefined && count < last && known.length > 0)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} holds ${last} nodes, and conversations lie on all of them: --nodes can only rise`,
+    );
+  return ids(count ?? last);
+}
+
+class LocalCluster implements Service {
+  readonly #parts: ServiceParts;
+  readonly #flags: readonly string[];
+  readonly #count: number | undefined;
+  #ids: readonly number[] = [];
+  #data: DataDirectory | undefined;
+  #postgres: EmbeddedPostgres | undefined;
+  #door: FrontDoor | undefined;
+  #nodes: readonly NodeProcess[] = [];
+  #starting: Promise<unknown> = Promise.resolve();
+  #isStopping = false;
+  newKeyFile: string | undefined;
+
+  constructor(parts: ServiceParts, flags: readonly string[], count: number | undefined) {
+    this.#parts = parts;
+    this.#flags = flags;
+    this.#count = count;
+  }
+
+  start(): Promise<string> {
+    const starting = this.#start();
+    this.#starting = starting.catch(() => undefined);
+    return starting;
+  }
+
+  async #start(): Promise<string> {
+    const { config, say } = this.#parts;
+    const { dataDir } = config;
+    if (existsSync(join(dataDir, 'cluster.json')))
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        `${dataDir} holds the data of a single server; choose another directory with PARLEY_DATA_DIR`,
+      );
+    if (config.clusterNodes.length > 0)
+      throw new ParleyError(
+        'BAD_FIELD',
+        'the nodes of this command have all roles, and find each other by themselves: PARLEY_ROLES, PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS are for nodes that are started one by one',
+      );
+    this.#ids = nodeIds(dataDir, this.#count);
+    const data = takeDataDirectory(dataDir);
+    this.#data = data;
+    const keyFile = openKeyFile(config.keyFile, {
+      isDataDirectoryNew: data.isNew,
+      random: REAL_RANDOM,
+    });
+    if (keyFile.created) this.newKeyFile = keyFile.path;
+    await this.#formerNodesGone();
+    const postgresUrl = await this.#database();
+    const ports = await nodePorts(this.#ids.length);
+    const door = new FrontDoor({
+      host: config.host,
+      port: config.httpPort,
+      nodePorts: ports.map(({ http }) => http),
+    });
+    this.#door = door;
+    const scheme = config.tlsCertFile === '' ? 'http' : 'https';
+    const url = `${scheme}://${addressOf(reachable(config.host), await door.start())}`;
+    const peers = this.#ids.map((id, i) => `${id}=${LOOPBACK}:${ports[i]?.peers}`).join(',');
+    if (this.#isStopping) return '';
+    const env = { ...process.env, UV_THREADPOOL_SIZE: '16', PARLEY_CLUSTER_NODES: peers };
+    this.#nodes = this.#ids.map(
+      (id, i) =>
+        new NodeProcess({
+          id,
+          flags: [...this.#flags, ...this.#nodeFlags(id, ports[i] as NodePorts, url)],
+          env: withDatabase({ ...env, PARLEY_NODE_ID: String(id) }, postgresUrl),
+          logFile: join(dataDir, `node-${id}.log`),
+          say,
+        }),
+    );
+    for (const node of this.#nodes) node.start();
+    await Promise.all(this.#nodes.map(({ settled }) => settled));
+    if (!this.#isStopping && this.#nodes.every(({ hasServed }) => !hasServed))
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        `no node could start; ${join(dataDir, 'node-1.log')} says why`,
+      );
+    return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${forPeople(config.publicUrl)}`;
+  }
+
+  /** Stops accepting connections, then stops the nodes, then their database. Idempotent. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    this.#door?.close();
+    const deadlineMs = this.#parts.config.drainDeadlineMs + 1000;
+    const nodesEnded = (): Promise<unknown> =>
+      Promise.all(this.#nodes.map((node) => node.stop(deadlineMs)));
+    await nodesEnded();
+    await this.#starting;
+    await nodesEnded();
+    this.#door?.stop();
+    await this.#postgres?.stop(POSTGRES_STOP_MS);
+    this.#data?.release();
+  }
+
+  /** If the launcher was killed, its nodes exit on their own, but not immediately. */
+  async #formerNodesGone(): Promise<void> {
+    const { config, say } = this.#parts;
+    for (const id of this.#ids) {
+      const pid = processUsing(join(config.dataDir, `node-${id}`));
+      if (pid === undefined) continue;
+      say(`node ${id} of the last start (process ${pid}) is ending`);
+      process.kill(pid, 'SIGTERM');
+      process.kill(pid, 'SIGCONT');
+      const deadline = performance.now() + config.drainDeadlineMs + 1000;
+      if (!(await waitUntil(() => !isAlive(pid), deadline))) process.kill(pid, 'SIGKILL');
+    }
+  }
+
+  /** Returns the URL of the accounts database, either the operator's own or the embedded one. */
+  async #database(): Promise<string> {
+    const { config, log } = this.#parts;
+    if (!config.postgresUrl.isEmpty()) return config.postgresUrl.reveal();
+    this.#postgres = new EmbeddedPostgres({
+      dataDir: config.dataDir,
+      onTrouble: (trouble) => log.warn(trouble.message),
+    });
+    return postgresUrlOf(await this.#postgres.start());
+  }
+
+  #nodeFlags(id: number, ports: NodePorts, url: string): string[] {
+    const { config } = this.#parts;
+    const settings = {
+      'data-dir': join(config.dataDir, `node-${id}`),
+      'key-file': config.keyFile,
+      host: LOOPBACK,
+      'http-port': ports.http,
+      'ws-port': 0,
+      'grpc-host': LOOPBACK,
+      'grpc-port': ports.grpc,
+    };
+    // Otherwise clients would be given a port that only one node serves.
+    const isUnnamed = config.publicUrl === '' && config.webSocketUrl === '';
+    const webSocketUrl = `${url.replace('http', 'ws')}${WEBSOCKET_PATH}`;
+    const named = isUnnamed ? { ...settings, 'web-socket-url': webSocketUrl } : settings;
+    // Clients on this machine can also reach each node directly, bypassing the load balancer.
+    const scheme = config.tlsCertFile === '' ? 'http' : 'https';
+    const isAtHome = config.host === LOOPBACK && config.gatewayUrl === '';
+    const own = isAtHome ? { 'gateway-url': `${scheme}://${LOOPBACK}:${ports.http}` } : {};
+    // Every node serves the files uploaded to any node.
+    const hasFiles = config.mediaDir !== '' || !config.mediaS3Url.isEmpty();
+    const files = hasFiles ? {} : { 'media-dir': join(config.dataDir, 'media') };
+    return Object.entries({ ...named, ...own, ...files }).flatMap(([name, value]) => [
+      `--${name}`,
+      String(value),
+    ]);
+  }
+}
+
+function withDatabase(
+  env: Readonly<Record<string, string | undefined>>,
+  url: string,
+): Record<string, string | undefined> {
+  const { PARLEY_POSTGRES_URL_FILE: _, ...others } = env;
+  return { ...others, PARLEY_POSTGRES_URL: url };
+}

@@ -1,5 +1,0 @@
-/** A node of a single-machine cluster: a server that stops when its parent process exits. */
-import { runServer } from '../run.ts';
-
-process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
-await runServer('parley cluster', process.argv.slice(2));

@@ -1,0 +1,51 @@
+/**
+ * Operational endpoints on the edge port: /livez (the process is running), /readyz (it is serving requests, so not
+ * starting or draining) and /metrics.
+ */
+import type { HttpExchange, HttpResponse, HttpService } from '../../gateways/http/exchange.ts';
+
+export interface OpsSources {
+  /** Returns the reasons that the node is not ready, one per line. Empty if it is ready. */
+  readonly notReady: () => readonly string[];
+  /** Returns the problems that do not prevent serving requests, one per line. */
+  readonly amiss: () => readonly string[];
+  readonly metrics: () => Promise<string>;
+}
+
+/** A not-ready reason that the load balancer and `parley doctor` check for. */
+export const CUT_OFF = 'no shard has a leader here: this node is cut off, or most nodes are away';
+
+const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
+
+export class OpsPages implements HttpService {
+  readonly #sources: OpsSources;
+
+  constructor(sources: OpsSources) {
+    this.#sources = sources;
+  }
+
+  methods(path: string): readonly string[] {
+    return PATHS.has(path) ? ['GET'] : [];
+  }
+
+  async answer({ request }: HttpExchange): Promise<HttpResponse> {
+    switch (request.path) {
+      case '/livez':
+        return plain(200, 'live\n');
+      case '/readyz': {
+        const reasons = this.#sources.notReady();
+        if (reasons.length > 0) return plain(503, `${reasons.join('\n')}\n`);
+        return plain(200, `${['ready', ...this.#sources.amiss()].join('\n')}\n`);
+      }
+      default:
+        return this.#sources.metrics().then(
+          (text) => plain(200, text, 'text/plain; version=0.0.4; charset=utf-8'),
+          () => plain(503, 'the metrics could not be collected\n'),
+        );
+    }
+  }
+}
+
+function plain(status: number, body: string, type = 'text/plain; charset=utf-8'): HttpResponse {
+  return { status, headers: { 'content-type': type }, body };
+}

@@ -1,0 +1,87 @@
+/**
+ * Exports spans over OTLP if the operator has configured a receiver with the standard OpenTelemetry variables
+ * (docs/operate/monitoring.md). The SDK is loaded only in that case.
+ */
+import { diag, DiagLogLevel, trace } from '@opentelemetry/api';
+import type * as Sdk from '@opentelemetry/sdk-trace';
+import type { Logger } from '../../core/observe.ts';
+import { programVersion } from './version.ts';
+
+type Environment = Readonly<Partial<Record<string, string>>>;
+
+/** The sampling ratio for requests whose callers did not make a sampling decision. OpenTelemetry's default is to sample all of them. */
+const SHARE = 0.01;
+const FLUSH_MS = 1000;
+
+/** Resolves to a function that flushes the remaining spans at shutdown. */
+export async function startTelemetry(
+  thread: string,
+  log: Logger,
+  env: Environment = process.env,
+): Promise<() => Promise<void>> {
+  if (!isWanted(env)) return () => Promise.resolve();
+  const [sdk, { OTLPTraceExporter }, resources] = await Promise.all([
+    import('@opentelemetry/sdk-trace'),
+    import('@opentelemetry/exporter-trace-otlp-proto'),
+    import('@opentelemetry/resources'),
+  ]);
+  diag.setLogger(complaints(log), { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true });
+  const provider = new sdk.TracerProvider({
+    resource: resources
+      .resourceFromAttributes({
+        'service.name': 'parley',
+        'service.version': programVersion(),
+        'thread.name': thread,
+      })
+      .merge(
+        resources.detectResources({
+          detectors: [resources.resourceAttributesEnvDetector, resources.serviceNameEnvDetector],
+        }),
+      ),
+    sampler: samplerOf(env, sdk),
+    spanProcessors: [new sdk.BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
+  });
+  trace.setGlobalTracerProvider(provider);
+  log.info('spans are sent by OTLP', { thread });
+  return async () => {
+    const late = new Promise<void>((done) => setTimeout(done, FLUSH_MS).unref());
+    // An unavailable receiver must not delay shutdown.
+    await Promise.race([provider.shutdown().catch(() => undefined), late]);
+  };
+}
+
+function isWanted(env: Environment): boolean {
+  const endpoint =
+    env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT'] ?? env['OTEL_EXPORTER_OTLP_ENDPOINT'] ?? '';
+  return (
+    endpoint !== '' && env['OTEL_SDK_DISABLED'] !== 'true' && env['OTEL_TRACES_EXPORTER'] !== 'none'
+  );
+}
+
+function samplerOf(
+  { OTEL_TRACES_SAMPLER: named = '', OTEL_TRACES_SAMPLER_ARG: given = '' }: Environment,
+  sdk: typeof Sdk,
+): Sdk.Sampler {
+  const share = given === '' || Number.isNaN(Number(given)) ? 1 : Number(given);
+  const root = named.replace('parentbased_', '');
+  const own =
+    root === 'always_on'
+      ? new sdk.AlwaysOnSampler()
+      : root === 'always_off'
+        ? new sdk.AlwaysOffSampler()
+        : new sdk.TraceIdRatioBasedSampler(root === 'traceidratio' ? share : SHARE);
+  return named === root && named !== '' ? own : new sdk.ParentBasedSampler({ root: own });
+}
+
+/** Suppresses consecutive duplicates of an error, because an unavailable receiver would otherwise flood the log. */
+function complaints(log: Logger): Parameters<typeof diag.setLogger>[0] {
+  let last = '';
+  const say = (message: string, ...more: unknown[]): void => {
+    const cause = [message, ...more].join(' ').slice(0, 500);
+    if (cause === last) return;
+    last = cause;
+    log.warn('spans cannot be sent', { cause });
+  };
+  const nothing = (): void => undefined;
+  return { error: say, warn: say, info: nothing, debug: nothing, verbose: nothing };
+}

@@ -1,0 +1,199 @@
+/**
+ * Inspects and stops a running PostgreSQL instance, whose main process is the postmaster. This module reads the pid
+ * file and verifies that the process really is PostgreSQL and is using this directory. The postmaster keeps running if
+ * the server is killed, so it may still be there at the next startup.
+ */
+import {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { connect } from 'node:net';
+import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { codeOf } from '../../core/errors.ts';
+import { processState } from '../storage/process-state.ts';
+
+interface Postmaster {
+  readonly pid: number;
+  readonly port: number;
+  /** The host that PostgreSQL listens on in addition to its socket, or '' if none. */
+  readonly address: string;
+  /** True if the socket exists. If not, the pid file may have just been written and the socket may be about to appear. */
+  readonly isBound: boolean;
+  /** True if PostgreSQL accepts connections or is about to. False while it is starting, recovering or stopping. */
+  readonly isReady: boolean;
+}
+
+const POLL_MS = 5;
+/** A postmaster creates its socket about 20 ms after its pid file. */
+const BIND_MS = 1_000;
+const LOOK_PERIOD_MS = 50;
+const PID_FILE = 'postmaster.pid';
+const SOCKET = '.s.PGSQL.';
+/** Errors that mean no process is listening. A path can only be too long on non-Linux systems, where all processes are visible. */
+const NOT_LISTENING = new Set(['ENOENT', 'ECONNREFUSED', 'ENOTSOCK', 'ENAMETOOLONG']);
+
+/** Returns the contents of postmaster.pid, or undefined if it is missing or incomplete. */
+export function readPostmaster(clusterDir: string): Postmaster | undefined {
+  let lines: string[];
+  try {
+    lines = readFileSync(join(clusterDir, PID_FILE), 'utf8').split('\n');
+  } catch {
+    return undefined;
+  }
+  const pid = Number(lines[0]);
+  if (!Number.isInteger(pid) || pid <= 0) return undefined;
+  const [, , , port = '', socket = '', address = '', , status = ''] = lines;
+  const isReady = status.trim() === 'ready';
+  return { pid, port: Number(port), address, isBound: socket !== '', isReady };
+}
+
+/**
+ * Whether PostgreSQL is listening on the socket in its directory. The kernel connects through the file, so this works
+ * across all containers that share the volume, where PIDs are meaningless. PostgreSQL listens from before its first
+ * write until after its last, including during recovery and shutdown.
+ *
+ * LIMIT: a socket connects only within one kernel, so this cannot detect another machine on a network volume. It also
+ * cannot detect a backend that outlives a killed postmaster, but such a backend exits by itself.
+ */
+export async function isListening(clusterDir: string): Promise<boolean> {
+  const directory = openSync(clusterDir, 'r');
+  // A socket path is limited to about a hundred bytes, so use a short alias for the directory.
+  const place = process.platform === 'linux' ? `/proc/self/fd/${directory}` : clusterDir;
+  try {
+    for (const name of socketFiles(clusterDir)) if (await connects(join(place, name))) return true;
+    return false;
+  } finally {
+    closeSync(directory);
+  }
+}
+
+/**
+ * Waits until PostgreSQL is neither listening in the directory nor about to listen. Returns false if it is still
+ * listening after the timeout.
+ */
+export async function untilNobodyListens(clusterDir: string, waitMs: number): Promise<boolean> {
+  const isBound = (): boolean => readPostmaster(clusterDir)?.isBound !== false;
+  await waitUntil(isBound, performance.now() + BIND_MS);
+  const untilMs = performance.now() + waitMs;
+  while (await isListening(clusterDir)) {
+    if (performance.now() >= untilMs) return false;
+    await sleep(LOOK_PERIOD_MS);
+  }
+  return true;
+}
+
+/** Removes the pid file and sockets of a killed postmaster. */
+export function removeTraces(clusterDir: string): void {
+  for (const name of [PID_FILE, ...socketFiles(clusterDir)])
+    rmSync(join(clusterDir, name), { force: true });
+}
+
+/**
+ * Whether `pid` is a PostgreSQL process running in `clusterDir`. PostgreSQL always runs in its data directory, so the
+ * working directory reported by the kernel is reliable, unlike the pid file's contents.
+ */
+export function isPostgresOn(pid: number, clusterDir: string): boolean {
+  if (process.platform !== 'linux') return isPostgresByCommand(pid, clusterDir);
+  try {
+    const program = basename(readlinkSync(`/proc/${pid}/exe`).replace(/ \(deleted\)$/, ''));
+    return (
+      program === 'postgres' &&
+      readlinkSync(`/proc/${pid}/cwd`) === realpathSync(clusterDir) &&
+      processState(pid)?.isDead !== true
+    );
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Returns every PostgreSQL process that uses the directory, whether it is a postmaster or an orphaned backend. Starting
+ * PostgreSQL while such a process is running would corrupt the cluster, and PostgreSQL's own check no longer works once
+ * its pid file is removed.
+ */
+export function postgresProcessesOn(clusterDir: string): number[] {
+  if (process.platform !== 'linux') return [];
+  return readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number)
+    .filter((pid) => isPostgresOn(pid, clusterDir));
+}
+
+export function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (thrown) {
+    return codeOf(thrown) === 'EPERM';
+  }
+  return processState(pid)?.isDead !== true;
+}
+
+/**
+ * Stops a postmaster within the deadline by escalating from smart shutdown (clients disconnect by themselves) to fast
+ * (they are disconnected) to immediate (the next startup recovers from the log). Returns true once it has exited.
+ */
+export async function stopPostmaster(pid: number, deadlineMs: number): Promise<boolean> {
+  const started = performance.now();
+  const steps: readonly (readonly [NodeJS.Signals, number])[] = [
+    ['SIGTERM', 0.1],
+    ['SIGINT', 0.7],
+    ['SIGQUIT', 1],
+  ];
+  for (const [signal, until] of steps) {
+    if (!send(pid, signal)) return true;
+    if (await waitUntil(() => !isAlive(pid), started + deadlineMs * until)) return true;
+  }
+  return false;
+}
+
+/** Polls until the condition is true or `performance.now()` passes `untilMs`. */
+export async function waitUntil(holds: () => boolean, untilMs: number): Promise<boolean> {
+  while (!holds()) {
+    if (performance.now() >= untilMs) return false;
+    await sleep(POLL_MS);
+  }
+  return true;
+}
+
+/** Returns the socket and the accompanying files that identify its owner. */
+function socketFiles(clusterDir: string): string[] {
+  return readdirSync(clusterDir).filter((name) => name.startsWith(SOCKET));
+}
+
+function connects(path: string): Promise<boolean> {
+  return new Promise((done) => {
+    const socket = connect(path);
+    socket.once('connect', () => {
+      socket.destroy();
+      done(true);
+    });
+    socket.once('error', (error: NodeJS.ErrnoException) =>
+      done(!NOT_LISTENING.has(error.code ?? '')),
+    );
+  });
+}
+
+function send(pid: number, signal: NodeJS.Signals): boolean {
+  try {
+    process.kill(pid, signal);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function isPostgresByCommand(pid: number, clusterDir: string): boolean {
+  try {
+    const command = execFileSync('ps', ['-o', 'command=', '-p', String(pid)], { encoding: 'utf8' });
+    return /\bpostgres\b/.test(command) && command.includes(clusterDir);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,212 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs, {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'mocha';
+import { waitFor } from '../../core/testing/wait-for.ts';
+import { takeDataDirectory } from './data-directory.ts';
+import { processState } from './process-state.ts';
+
+describe('the data directory', () => {
+  const root = mkdtempSync(join(tmpdir(), 'parley-data-'));
+  after(() => rmSync(root, { recursive: true, force: true }));
+
+  it('is created, reported as new only once, and released', () => {
+    const path = join(root, 'a', 'b');
+    const first = takeDataDirectory(path);
+    assert.equal(first.isNew, true);
+    writeFileSync(join(path, 'something'), '');
+    first.release();
+    first.release();
+    const second = takeDataDirectory(path);
+    assert.equal(second.isNew, false);
+    second.release();
+    assert.equal(existsSync(join(path, 'lock')), false);
+  });
+  it('is refused while another process uses it, with the process ID and advice', () => {
+    const path = join(root, 'used');
+    const owner = takeDataDirectory(path);
+    assert.throws(
+      () => takeDataDirectory(path),
+      (error: Error) => {
+        assert.match(
+          error.message,
+          new RegExp(`in use by process ${process.pid}.*PARLEY_DATA_DIR`),
+        );
+        return true;
+      },
+    );
+    owner.release();
+  });
+  it('is taken over from a killed process, even if its pid was reused', async () => {
+    const path = join(root, 'stale');
+    takeDataDirectory(path).release();
+    const child = spawn(process.execPath, ['-e', '']);
+    await new Promise((done) => child.once('exit', done));
+    for (const lock of [
+      `{"pid":${child.pid},"startedAt":"1"}`,
+      `{"pid":${process.pid},"startedAt":"1"}`,
+      'torn{',
+    ]) {
+      writeFileSync(join(path, 'lock'), lock);
+      takeDataDirectory(path).release();
+    }
+  });
+  it('is taken over from a process that exits while its state is being read', async () => {
+    const path = join(root, 'ending');
+    takeDataDirectory(path).release();
+    const child = spawn(process.execPath, ['-e', '']);
+    await once(child, 'exit');
+    writeFileSync(join(path, 'lock'), `{"pid":${child.pid},"startedAt":"1"}`);
+    const { kill } = process;
+    const { readFileSync: read } = fs;
+    let hasEnded = false;
+    process.kill = (pid, signal) => !hasEnded || kill.call(process, pid, signal);
+    fs.readFileSync = ((file: string, options: 'utf8') => {
+      hasEnded ||= file === `/proc/${child.pid}/stat`;
+      return read(file, options);
+    }) as typeof fs.readFileSync;
+    syncBuiltinESMExports();
+    try {
+      takeDataDirectory(path).release();
+    } finally {
+      process.kill = kill;
+      fs.readFileSync = read;
+      syncBuiltinESMExports();
+    }
+  });
+  it('is taken over from a killed server that is still a zombie', async () => {
+    assert.ok(processState(process.pid) !== undefined, 'this test needs the /proc of Linux');
+    const path = join(root, 'zombie');
+    takeDataDirectory(path).release();
+    // The shell execs a program that never reaps its children.
+    const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
+    const [said] = (await once(parent.stdout, 'data')) as [Buffer];
+    const pid = Number(said.toString());
+    const startedAt = processState(pid)?.startedAt ?? assert.fail('it does not run');
+    const lock = JSON.stringify({ pid, startedAt });
+    writeFileSync(join(path, 'lock'), lock);
+    assert.throws(() => takeDataDirectory(path), new RegExp(`in use by process ${pid}`));
+    // Until the exec, the parent is a shell, which does reap an exited child.
+    await waitFor(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8') === 'sleep\n');
+    process.kill(pid, 'SIGKILL');
+    await waitFor(() => processState(pid)?.isDead !== false);
+    const taken = takeDataDirectory(path);
+    assert.equal(processState(pid)?.startedAt, startedAt, 'it still has its number');
+    taken.release();
+    parent.kill('SIGKILL');
+  });
+  it('can be locked on a file system without hard links', () => {
+    const path = join(root, 'without-links');
+    const link = fs.linkSync;
+    fs.linkSync = () => {
+      throw Object.assign(new Error('EPERM'), { code: 'EPERM' });
+    };
+    syncBuiltinESMExports();
+    try {
+      const owner = takeDataDirectory(path);
+      assert.throws(() => takeDataDirectory(path), /in use by process/);
+      assert.deepEqual(readdirSync(path), ['lock']);
+      owner.release();
+      for (const left of ['', '{"pid":1,"startedAt":"0"}']) {
+        writeFileSync(join(path, 'lock'), left);
+        takeDataDirectory(path).release();
+      }
+      assert.deepEqual(readdirSync(path), []);
+    } finally {
+      fs.linkSync = link;
+      syncBuiltinESMExports();
+    }
+  });
+  it('is not taken from an owner in another container, except by a process that holds the kernel lock', () => {
+    const path = join(root, 'elsewhere');
+    takeDataDirectory(path).release();
+    const lock = join(path, 'lock');
+    const other = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
+    writeFileSync(lock, other);
+    assert.throws(() => takeDataDirectory(path), /process 1 of another container.*remove .*lock/);
+    assert.equal(readFileSync(lock, 'utf8'), other);
+    // Simulate a rejection by the stronger lock: nothing was replaced, so there is nothing to restore.
+    const refused = takeDataDirectory(path, { unseenOwner: 'left' });
+    assert.equal(readFileSync(lock, 'utf8'), other);
+    refused.release();
+    assert.equal(readFileSync(lock, 'utf8'), other);
+    const taken = takeDataDirectory(path, { unseenOwner: 'left' });
+    taken.claim();
+    taken.claim();
+    assert.match(readFileSync(lock, 'utf8'), new RegExp(`"pid":${process.pid},`));
+    assert.throws(() => takeDataDirectory(path), /in use by process/);
+    // The other process may do the same. A lock that this process no longer owns is not removed.
+    writeFileSync(lock, `{"pid":${process.pid},"startedAt":"1","pidNamespace":"pid:[1]"}`);
+    taken.release();
+    assert.ok(existsSync(lock));
+    assert.deepEqual(readdirSync(path), ['lock']);
+  });
+  it('restores a lock that another process creates during release', () => {
+    const path = join(root, 'given-up');
+    const taken = takeDataDirectory(path);
+    const lock = join(path, 'lock');
+    const other = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
+    const rename = fs.renameSync;
+    fs.renameSync = (from, to) => {
+      fs.renameSync = rename;
+      syncBuiltinESMExports();
+      writeFileSync(lock, other);
+      rename(from, to);
+    };
+    syncBuiltinESMExports();
+    taken.release();
+    assert.equal(readFileSync(lock, 'utf8'), other);
+  });
+  it('restores a lock that a concurrent start has just put in place of a stale one', () => {
+    const path = join(root, 'raced');
+    takeDataDirectory(path).release();
+    const lock = join(path, 'lock');
+    writeFileSync(lock, '{"pid":1,"startedAt":"0"}');
+    const winner = `{"pid":${process.ppid},"startedAt":""}`;
+    const rename = fs.renameSync;
+    fs.renameSync = (from, to) => {
+      fs.renameSync = rename;
+      syncBuiltinESMExports();
+      writeFileSync(lock, winner);
+      rename(from, to);
+    };
+    syncBuiltinESMExports();
+    assert.throws(() => takeDataDirectory(path), new RegExp(`in use by process ${process.ppid}`));
+    assert.equal(readFileSync(lock, 'utf8'), winner);
+  });
+  it('fails with advice if it cannot be created', () => {
+    const file = join(root, 'file');
+    writeFileSync(file, '');
+    assert.throws(
+      () => takeDataDirectory(join(file, 'data')),
+      /cannot be made \(ENOTDIR\).*PARLEY_DATA_DIR/,
+    );
+  });
+
+  it('does not treat leftovers from a killed first start or a fresh volume as data', () => {
+    const path = join(root, 'volume');
+    mkdirSync(join(path, 'lost+found'), { recursive: true });
+    const waiting = ['node-number', 'founding'];
+    for (const name of ['cluster.json.tmp', 'cluster.json.0a1b2c.tmp', 'lock.stale.1', ...waiting])
+      writeFileSync(join(path, name), '');
+    const taken = takeDataDirectory(path);
+    assert.equal(taken.isNew, true);
+    taken.release();
+    writeFileSync(join(path, 'cluster.json'), '');
+    const again = takeDataDirectory(path);
+    assert.equal(again.isNew, false);
+    again.release();
+  });
+});

@@ -1,0 +1,291 @@
+/**
+ * Ensures that only one process at a time owns the data directory. A lock file identifies the owner by pid and start
+ * time, so a killed process never blocks the next one, and another process with the same pid is not mistaken for the
+ * owner.
+ *
+ * Pids are meaningless across containers, so the lock file cannot show whether an owner in another pid namespace is
+ * alive. In that case, the server leaves the file in place and continues, relying on the kernel's lock on its store.
+ * Only the process that holds the kernel's lock replaces the file.
+ */
+import {
+  linkSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { codeOf, ParleyError } from '../../core/errors.ts';
+import { isWithoutHardLinks } from '../../storage-engine/first-file.ts';
+import { processState } from './process-state.ts';
+
+const LOCK = 'lock';
+/** Files that may exist in a directory that has never stored data, such as after a killed first start or on a fresh volume. */
+const NOT_DATA =
+  /^(lock.*|node-number|founding|joining|(run|nodes|addresses)\.json(\.tmp)?|cluster\.json\.(\w+\.)?tmp|lost\+found)$/;
+const ATTEMPTS_MAX = 3;
+/** How long to wait for a killed process to exit. A process that uses a few hundred MB takes a tenth of a second. */
+const DYING_LOOKS_MAX = 40;
+const LOOK_PERIOD_MS = 50;
+
+export interface DataDirectory {
+  readonly path: string;
+  /** True if nothing has been stored here before. */
+  readonly isNew: boolean;
+  /** Replaces a leftover lock file. The caller holds the kernel's lock on the store, so the previous owner is gone. */
+  claim(): void;
+  /** Releases the lock if this process holds it. Idempotent. */
+  release(): void;
+}
+
+interface TakeOptions {
+  /**
+   * How to treat a lock file from another pid namespace (another container). `left`: continue, because the caller takes
+   * the kernel's lock on the store before touching anything and then claims the directory. `running`: fail.
+   */
+  readonly unseenOwner: 'left' | 'running';
+}
+
+interface Owner {
+  readonly pid: number;
+  readonly startedAt: string;
+  /** The namespace that `pid` belongs to, or '' if the system does not report it. */
+  readonly pidNamespace: string;
+}
+
+interface Claim {
+  readonly path: string;
+  readonly me: Owner;
+  readonly unseenOwner: 'gone' | 'left' | 'running';
+}
+
+/** Creates the directory if necessary and locks it. Throws BACKEND_UNAVAILABLE with an explanation on failure. */
+export function takeDataDirectory(
+  path: string,
+  options: TakeOptions = { unseenOwner: 'running' },
+): DataDirectory {
+  try {
+    mkdirSync(path, { recursive: true, mode: 0o700 });
+  } catch (error) {
+    const why =
+      codeOf(error) === 'EEXIST' ? 'a file has that name' : (codeOf(error) ?? String(error));
+    throw refused(
+      `the data directory ${path} cannot be made (${why}); choose another with PARLEY_DATA_DIR`,
+      error,
+    );
+  }
+  const me: Owner = {
+    pid: process.pid,
+    startedAt: processState(process.pid)?.startedAt ?? '',
+    pidNamespace: pidNamespace(),
+  };
+  lockFor({ path, me, ...options });
+  const isNew = isUnused(readdirSync(path));
+  return {
+    path,
+    isNew,
+    claim: () => {
+      if (!isMine(path, me)) lockFor({ path, me, unseenOwner: 'gone' });
+    },
+    release: () => release(path, me),
+  };
+}
+
+/** Returns true if these entries indicate that the directory has never stored data. */
+export function isUnused(names: readonly string[]): boolean {
+  return names.every((name) => NOT_DATA.test(name));
+}
+
+/** Returns the pid of the running process that owns the directory. A process in another container is not detected. */
+export function processUsing(path: string): number | undefined {
+  const owner = ownerIn(textOf(join(path, LOCK)));
+  if (owner === undefined || (owner.pidNamespace !== '' && owner.pidNamespace !== pidNamespace()))
+    return undefined;
+  return isRunning(owner) ? owner.pid : undefined;
+}
+
+function lockFor(claim: Claim): void {
+  const { path, me } = claim;
+  const mine = ownName(path, LOCK, me);
+  try {
+    writeFileSync(mine, JSON.stringify(me));
+  } catch (error) {
+    throw refused(
+      `the data directory ${path} cannot be written to (${codeOf(error) ?? String(error)}); check its owner and the free space`,
+      error,
+    );
+  }
+  try {
+    link(mine, claim);
+  } finally {
+    rmSync(mine, { force: true });
+  }
+}
+
+function link(mine: string, claim: Claim): void {
+  const { path, me } = claim;
+  const lock = join(path, LOCK);
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    try {
+      place(mine, lock);
+      return;
+    } catch (error) {
+      if (codeOf(error) !== 'EEXIST')
+        throw refused(
+          `the data directory ${path} cannot be locked (${codeOf(error) ?? String(error)})`,
+          error,
+        );
+    }
+    const judged = writtenTextOf(lock);
+    const owner = ownerIn(judged);
+    if (owner !== undefined && isUnseen(owner, me)) {
+      if (claim.unseenOwner === 'left') return;
+      if (claim.unseenOwner === 'running') throw elsewhere(path, owner);
+    } else if (owner !== undefined && isRunning(owner)) throw inUse(path, owner);
+    if (judged !== undefined) remove(path, judged, me);
+  }
+  throw refused(
+    `the data directory ${path} is being taken by another process; start one server at a time`,
+  );
+}
+
+/**
+ * Hard-links a file to the lock path, or throws EEXIST. Creating a hard link is atomic. On file systems without hard
+ * links, the lock file is created in place and is briefly empty.
+ */
+function place(file: string, lock: string): void {
+  try {
+    linkSync(file, lock);
+  } catch (error) {
+    if (!isWithoutHardLinks(error)) throw error;
+    writeFileSync(lock, readFileSync(file), { flag: 'wx' });
+  }
+}
+
+/** Reads the lock file. If the file is incomplete, it is read a second time, because another process may still be writing it. */
+function writtenTextOf(lock: string): string | undefined {
+  const text = textOf(lock);
+  if (text === undefined || ownerIn(text) !== undefined) return text;
+  pause(LOOK_PERIOD_MS);
+  return textOf(lock);
+}
+
+/**
+ * Renames a stale lock file instead of deleting it, so that only one of two competing processes succeeds. If the
+ * renamed file turns out to be a faster process's new lock, it is restored.
+ */
+function remove(path: string, judged: string, me: Owner): void {
+  const lock = join(path, LOCK);
+  const stale = ownName(path, `${LOCK}.stale`, me);
+  try {
+    renameSync(lock, stale);
+    if (textOf(stale) !== judged) place(stale, lock);
+  } catch {
+    // Another process won the race. The next attempt will see its lock.
+  } finally {
+    rmSync(stale, { force: true });
+  }
+}
+
+/** Returns a name unique to this process. A process in another container may have the same pid. */
+function ownName(path: string, name: string, me: Owner): string {
+  return join(path, `${name}.${me.pid}.${me.pidNamespace.replaceAll(/\D/g, '')}`);
+}
+
+function isUnseen(owner: Owner, me: Owner): boolean {
+  return owner.pidNamespace !== me.pidNamespace && owner.pidNamespace !== '';
+}
+
+function elsewhere(path: string, owner: Owner): ParleyError {
+  return refused(
+    `the data directory ${path} was taken by process ${owner.pid} of another container, which cannot be seen from here; run this where that server runs, or, if it is surely gone, start a server here or remove ${join(path, LOCK)}`,
+  );
+}
+
+function inUse(path: string, owner: Owner): ParleyError {
+  return refused(
+    `the data directory ${path} is in use by process ${owner.pid}; stop that server, or give this one another PARLEY_DATA_DIR`,
+  );
+}
+
+function textOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns undefined if the lock file is missing or incomplete. A live owner never leaves an incomplete file. */
+function ownerIn(text: string | undefined): Owner | undefined {
+  try {
+    const owner: unknown = JSON.parse(text ?? '');
+    if (typeof owner !== 'object' || owner === null || !('pid' in owner) || !('startedAt' in owner))
+      return undefined;
+    // Locks written by earlier versions do not include a namespace.
+    const space: unknown = 'pidNamespace' in owner ? owner.pidNamespace : '';
+    if (typeof owner.pid !== 'number' || typeof owner.startedAt !== 'string') return undefined;
+    return {
+      pid: owner.pid,
+      startedAt: owner.startedAt,
+      pidNamespace: typeof space === 'string' ? space : '',
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * A killed process does not count as running, even if it is a zombie or its pid has been reused. A dying process still
+ * holds its files, so this waits for it to exit.
+ */
+function isRunning(owner: Owner): boolean {
+  for (let look = 0; look < DYING_LOOKS_MAX; look++) {
+    const state = processState(owner.pid);
+    // Check this last, because a process that has just exited also has no state.
+    if (state === undefined) return exists(owner.pid);
+    if (state.isDead || (owner.startedAt !== '' && state.startedAt !== owner.startedAt))
+      return false;
+    if (!state.isDying) return true;
+    pause(LOOK_PERIOD_MS);
+  }
+  return true;
+}
+
+function exists(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return codeOf(error) !== 'ESRCH';
+  }
+}
+
+/** Blocks the thread, which has nothing else to do during startup. */
+function pause(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+function pidNamespace(): string {
+  try {
+    return readlinkSync('/proc/self/ns/pid');
+  } catch {
+    return '';
+  }
+}
+
+/** Removes the lock file only if it belongs to this process, because the holder of the kernel's lock may have replaced it. */
+function release(path: string, me: Owner): void {
+  if (isMine(path, me)) remove(path, JSON.stringify(me), me);
+}
+
+function isMine(path: string, me: Owner): boolean {
+  return textOf(join(path, LOCK)) === JSON.stringify(me);
+}
+
+function refused(message: string, cause?: unknown): ParleyError {
+  return new ParleyError('BACKEND_UNAVAILABLE', message, {}, { cause });
+}

@@ -1,0 +1,84 @@
+/** Opens the engine at PARLEY_LOG_URL. A driver and its library are loaded only when they are used. */
+import { ParleyError } from '../../core/errors.ts';
+import { isKafkaUrl, kafkaTargetIn, securityOf } from '../../services/kafka/kafka-url.ts';
+import type { LogEngine } from '../../storage-engine/log-engines/contract.ts';
+import { misconfigured } from '../../storage-engine/log-engines/engine-errors.ts';
+import type { LogDriver } from '../../storage-engine/log-engines/log-driver.ts';
+import { RemoteLogEngine } from '../../storage-engine/log-engines/remote-log-engine.ts';
+import { errnoOf } from '../../storage-engine/storage-error.ts';
+
+/** The platform's URL parser does not accept multiple hosts. */
+const POSTGRES =
+  /^(postgres(?:ql)?:\/\/(?:[^\s/?#]*@)?)([^\s/?#@]*)(\/[^\s?#@]*)?(?:\?([^\s#]*))?$/;
+const HOST = /^(\[[\da-f:.]+\]|[\w.%-]+)(:\d{1,5})?$/i;
+const SCHEMA = /^[a-z_][a-z0-9_]{0,62}$/;
+const DEFAULT_SCHEMA = 'parley_log';
+
+export function isLogUrl(url: string): boolean {
+  return isKafkaUrl(url) || postgresIn(url) !== undefined;
+}
+
+/** Returns the URL without the user, password and options, for logs and display. */
+export function shownLogUrl(url: string): string {
+  if (!isLogUrl(url)) return 'an address that cannot be read';
+  return url.replace(/\?.*/s, '').replace(/\/\/.*@/s, '//');
+}
+
+/** Does not connect until `open` is called. Rejects with BAD_FIELD without revealing the URL's contents. */
+export async function openLogEngine(url: string): Promise<LogEngine> {
+  return new RemoteLogEngine(await (isKafkaUrl(url) ? kafkaDriver(url) : postgresDriver(url)));
+}
+
+async function kafkaDriver(url: string): Promise<LogDriver> {
+  const target = kafkaTargetIn(url);
+  const { KafkaDriver } = await import('../../storage-engine/log-engines/kafka-driver.ts');
+  try {
+    return new KafkaDriver({ ...target, security: securityOf(target) });
+  } catch (cause) {
+    throw misconfigured(
+      `${target.caFile}, which ca in the address of the logs names, cannot be read (${errnoOf(cause)})`,
+    );
+  }
+}
+
+async function postgresDriver(url: string): Promise<LogDriver> {
+  const target = postgresIn(url);
+  if (target === undefined)
+    throw misconfigured(
+      'PARLEY_LOG_URL is neither postgres://user:password@host,other/database?schema=name nor kafka://user:password@host,other/prefix; in a password write / ? # @ % as %2F %3F %23 %40 %25',
+    );
+  const { clientConfig } = await import('../../services/database/database-target.ts');
+  const { PostgresDriver } = await import('../../storage-engine/log-engines/postgres-driver.ts');
+  try {
+    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'the address of the logs'));
+    return new PostgresDriver({ hosts, schema: target.schema });
+  } catch (cause) {
+    throw cause instanceof ParleyError ? misconfigured(cause.message) : cause;
+  }
+}
+
+/** Returns one URL per host. If there is no host, `?host=` specifies the directory of a socket. */
+export function postgresIn(url: string): { urls: string[]; schema: string } | undefined {
+  const [whole, head = '', named = '', path = '/', query = ''] = POSTGRES.exec(url) ?? [];
+  const options = new URLSearchParams(query);
+  const schema = options.get('schema') ?? DEFAULT_SCHEMA;
+  options.delete('schema');
+  const hosts = named === '' && options.has('host') ? ['localhost'] : named.split(',');
+  // An unescaped ? in a password would make the password parse as a port and an option, and the port would then be
+  // displayed.
+  if ([...options.keys()].some((key) => key.includes('@'))) return undefined;
+  const urls = hosts.map((host) => `${head}${host}${path}?${options.toString()}`);
+  const isSound = hosts.every((host) => HOST.test(host)) && urls.every((one) => URL.canParse(one));
+  return whole !== undefined && isSound && SCHEMA.test(schema) && isDecodable(head + named + path)
+    ? { urls, schema }
+    : undefined;
+}
+
+function isDecodable(text: string): boolean {
+  try {
+    decodeURIComponent(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

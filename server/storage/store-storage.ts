@@ -1,0 +1,67 @@
+/** Opens the files of one store. Used by the store thread and by `parley recover`. */
+import type { StoreStorage } from '../../broker/runtime/store-options.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Logger } from '../../core/observe.ts';
+import type { WalRecovery } from '../../storage-engine/contract.ts';
+import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
+import { KeyRing, type DataKey } from '../../storage-engine/key-ring.ts';
+import { NodeDisk } from '../../storage-engine/node-disk.ts';
+import { RocksStateStore } from '../../storage-engine/rocks-state-store.ts';
+import { loadRocks } from '../../storage-engine/rocks.ts';
+import { DiskLog } from '../../storage-engine/wal/disk-log.ts';
+import { recoverWal } from '../../storage-engine/wal/recovery.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../../services/system/real-time.ts';
+
+interface StoreFiles extends Pick<StoreStorage, 'recover' | 'openLog'> {
+  readonly state: RocksStateStore;
+  /** Creates a new log key for this process. Removes keys that are no longer used by any data. */
+  readonly newLogKey: (recovery: WalRecovery) => DataKey;
+}
+
+interface StorePlace {
+  readonly directory: string;
+  readonly keyFile: KeyEncryptionKey;
+  readonly stateCacheBytes: number;
+  readonly upgrade: 'finish' | 'hold';
+  readonly log: Logger;
+}
+
+/** Does not open any files yet. */
+export function storeFiles(place: StorePlace): StoreFiles {
+  const { directory, keyFile, stateCacheBytes, upgrade, log } = place;
+  const disk = new NodeDisk(directory);
+  const keys = new KeyRing(disk, keyFile, REAL_RANDOM);
+  const state = new RocksStateStore({
+    openRocks: loadRocks(),
+    path: `${directory}/state`,
+    keys,
+    // The key is created under the kernel's file lock, because another process that is starting creates keys in the
+    // same directory.
+    newDataKey: () => {
+      keys.open();
+      return keys.create('state', REAL_CLOCK.nowMs());
+    },
+    cacheBytes: stateCacheBytes,
+    onTakeOver: () => {
+      if (upgrade === 'hold')
+        throw new ParleyError(
+          'BAD_FIELD',
+          'this upgrade cannot be held: the state store has to be converted, and the version before does not open it then; copy the data directory as your way back, and start with PARLEY_UPGRADE=finish',
+        );
+      log.warn(
+        'the state store was written by an older version: it is copied, every value is read, then the old files go; an older server will not open it any more',
+        { file: `${directory}/state` },
+      );
+    },
+  });
+  return {
+    state,
+    recover: (applied, replaced) => recoverWal({ disk, keys, applied, replaced }),
+    openLog: (after) => DiskLog.open({ disk, keys }, after),
+    newLogKey: (recovery) => {
+      const key = keys.create('wal', REAL_CLOCK.nowMs());
+      keys.retain('wal', new Set([...recovery.keyNumbers, key.number]));
+      return key;
+    },
+  };
+}

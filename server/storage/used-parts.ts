@@ -1,0 +1,78 @@
+/**
+ * Records which parts of a data directory have ever been used. Startup creates any missing parts. Without this record,
+ * a lost part (an unmounted volume, a moved directory) would be recreated empty, and the server would appear healthy
+ * despite having lost its messages or accounts. A part that has been used must therefore exist.
+ *
+ *   used.json {version, parts}: names of PARTS, written before the first request is served
+ */
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { codeOf, ParleyError } from '../../core/errors.ts';
+import { writeWhole } from '../../services/system/whole-file.ts';
+
+const FILE = 'used.json';
+const VERSION = 1;
+
+/** For each part, a pattern for the file whose presence shows that the part exists. */
+const PARTS = {
+  'store-0/keys': /\.state\.key$/,
+  'store-0/wal': /\.wal$/,
+  postgres: /^PG_VERSION$/,
+} as const;
+type Part = keyof typeof PARTS;
+
+/** Throws CORRUPT_ENTRY if a previously used part is missing, before anything is created in its place. */
+export function checkUsedParts(dataDir: string): void {
+  for (const part of readUsed(dataDir))
+    if (!isThere(dataDir, part))
+      throw new ParleyError(
+        'CORRUPT_ENTRY',
+        `${join(dataDir, part)} is missing or not whole, but this data directory was used with it; mount it or put it back, or restore the whole directory from a backup`,
+      );
+}
+
+/** Adds the parts that currently exist. The record is durable on return. */
+export function recordUsedParts(dataDir: string): void {
+  const before = readUsed(dataDir);
+  const parts = partNames().filter((part) => before.includes(part) || isThere(dataDir, part));
+  if (parts.length === before.length) return;
+  writeWhole(join(dataDir, FILE), `${JSON.stringify({ version: VERSION, parts })}\n`);
+}
+
+function readUsed(dataDir: string): readonly Part[] {
+  const path = join(dataDir, FILE);
+  if (!existsSync(path)) return [];
+  try {
+    const file: unknown = JSON.parse(readFileSync(path, 'utf8'));
+    if (typeof file === 'object' && file !== null && 'parts' in file && Array.isArray(file.parts)) {
+      const named: readonly unknown[] = file.parts;
+      return partNames().filter((part) => named.includes(part));
+    }
+  } catch (cause) {
+    throw damaged(path, cause);
+  }
+  throw damaged(path);
+}
+
+function partNames(): Part[] {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return Object.keys(PARTS) as Part[];
+}
+
+function isThere(dataDir: string, part: Part): boolean {
+  try {
+    return readdirSync(join(dataDir, part)).some((name) => PARTS[part].test(name));
+  } catch (error) {
+    // An unreadable part counts as existing. The code that uses it reports the problem.
+    return codeOf(error) !== 'ENOENT';
+  }
+}
+
+function damaged(path: string, cause?: unknown): ParleyError {
+  return new ParleyError(
+    'CORRUPT_ENTRY',
+    `${path} is damaged; restore it from a backup`,
+    {},
+    { cause },
+  );
+}

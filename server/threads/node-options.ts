@@ -1,0 +1,131 @@
+/** Builds the startup options of a node's threads from the configuration and the cluster. */
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { KEPT_LOG_BYTES, LAN_TICKS } from '../../broker/runtime/store-options.ts';
+import type { Revocation, VerificationKeys } from '../../services/identity/contract.ts';
+import type { KeyEncryptionKey } from '../../storage-engine/key-file.ts';
+import { WAL_OPTIONS } from '../../storage-engine/wal/wal-writer.ts';
+import { identityOf, type Cluster } from '../storage/cluster.ts';
+import { brokerNodes } from '../config/config.ts';
+import { connectionSlice, edgeSlice, offeredFeatures } from '../config/config-slices.ts';
+import type { Config } from '../config/config-table.ts';
+import { directorySlice, fileOrigins } from '../../services/media/file-directory.ts';
+import { snapshotSlice } from '../snapshots/snapshot-place.ts';
+import type { GatewayThreadOptions } from './gateway-thread.ts';
+import type { StoreThreadOptions } from './store-thread.ts';
+
+interface StoreParts {
+  readonly config: Config;
+  readonly cluster: Cluster;
+  readonly keyFile: KeyEncryptionKey;
+  readonly isJoining: boolean;
+}
+
+interface GatewayParts {
+  readonly config: Config;
+  readonly cluster: Cluster;
+  /** The secret from the key file. */
+  readonly secret: Uint8Array | undefined;
+  readonly keys: VerificationKeys;
+  readonly revoked: readonly Revocation[];
+}
+
+const EDITS_MAX = 100;
+/** A standalone node has no peers waiting for its heartbeats, and each tick wakes its store. */
+const ALONE_TICK_MS = 100;
+const HOT_TAIL_BYTES = 64 * 1024 * 1024;
+const BLOCK_CACHE_BYTES = 128 * 1024 * 1024;
+
+export function storeOptions({
+  config,
+  cluster,
+  keyFile,
+  isJoining,
+}: StoreParts): Omit<StoreThreadOptions, 'control' | 'main'> {
+  return {
+    name: 'store-0',
+    node: config.nodeId,
+    nodes: brokerNodes(config).toSorted((a, b) => a - b),
+    isJoining,
+    clusterName: identityOf(cluster),
+    logUrl: config.logUrl.reveal(),
+    snapshots: snapshotSlice(config),
+    directory: join(config.dataDir, 'store-0'),
+    keyFile,
+    logLevel: config.logLevel,
+    stateCacheBytes: config.stateCacheBytes,
+    upgrade: config.upgrade,
+    settings: {
+      clusterId: cluster.clusterId,
+      epoch: cluster.epoch,
+      hashKey: cluster.hashKey,
+      membersMax: config.groupMembersMax,
+      editWindowMs: config.editWindowMs,
+      editsMax: EDITS_MAX,
+      featureLevel: cluster.level,
+    },
+    limits: {
+      shards: cluster.shards,
+      replicas: config.clusterReplicas,
+      flushIntervalMs: config.flushIntervalMs,
+      flushBytesMax: config.flushBytesMax,
+      residentBytesMax: config.residentBytesMax,
+      hotTailBytesMax: HOT_TAIL_BYTES,
+      blockCacheBytesMax: BLOCK_CACHE_BYTES,
+      uncommittedShardBytesMax: config.uncommittedShardBytesMax,
+      uncommittedStoreBytesMax: config.uncommittedStoreBytesMax,
+      keptLogBytes: KEPT_LOG_BYTES,
+      groupHeadsMembersMin: config.groupHeadsMembersMin,
+      historyMs: config.historyMs,
+      undeliveredMs: config.undeliveredMs,
+      ...LAN_TICKS,
+      tickMs:
+        config.clusterNodes.length === 0
+          ? ALONE_TICK_MS
+          : Math.round(config.electionTimeoutMs / LAN_TICKS.electionTicks),
+    },
+    wal: {
+      ...WAL_OPTIONS,
+      segmentBytes: config.walSegmentBytes,
+      retentionBytes: config.walBytesMax,
+      reserveBytes: config.walReserveBytes,
+      freeShareMin: config.diskFreePercentMin / 100,
+    },
+  };
+}
+
+export function gatewayOptions({
+  config,
+  cluster,
+  secret,
+  keys,
+  revoked,
+}: GatewayParts): Omit<GatewayThreadOptions, 'control' | 'main' | 'link'> {
+  return {
+    name: 'gateway',
+    nodes: storesFor(config),
+    place: { node: config.nodeId, gateway: 0 },
+    ...edgeSlice(config),
+    limits: connectionSlice(config),
+    epoch: cluster.epoch,
+    shardCount: cluster.shards,
+    hashKey: cluster.hashKey,
+    featureLevel: cluster.level,
+    features: offeredFeatures(config, cluster),
+    judgesMessages: config.sendHookUrl !== '',
+    files: secret === undefined ? undefined : directorySlice(config, secret),
+    fileOrigins: fileOrigins(config),
+    keys,
+    revoked,
+    accessTokenTtlMs: config.accessTokenTtlMs,
+    redisUrls: config.redisUrl.isEmpty() ? [] : config.redisUrl.reveal().split(','),
+    webDir: fileURLToPath(new URL('../../clients/web/dist', import.meta.url)),
+    logLevel: config.logLevel,
+  };
+}
+
+/** Returns the nodes whose stores a local gateway queries, with this node first if it has a store. */
+export function storesFor(config: Config): readonly number[] {
+  const { nodeId } = config;
+  return brokerNodes(config).toSorted((a, b) => Number(b === nodeId) - Number(a === nodeId));
+}

@@ -1,0 +1,62 @@
+/** The URLs advertised to clients, based on the host name that they used to reach this server. */
+import { addressOf } from '../../gateways/listening.ts';
+import { WEBSOCKET_PATH } from '../../gateways/wire.ts';
+
+export interface EdgeAddress {
+  /** The host to listen on. */
+  readonly host: string;
+  readonly httpPort: number;
+  /** 0 means that WebSockets use the HTTP port. */
+  readonly wsPort: number;
+  /** '' means that these ports do not use TLS. */
+  readonly tlsCertFile: string;
+  /** The configured URL, or '' to use the listening address. */
+  readonly publicUrl: string;
+  readonly webSocketUrl: string;
+}
+
+/** Returns the configured URL, or else the fast port with the host name from the request's Host header. */
+export function webSocketUrlFor(host: string, edge: EdgeAddress): string {
+  const { publicUrl, webSocketUrl, wsPort } = edge;
+  if (webSocketUrl !== '') return webSocketUrl;
+  if (publicUrl !== '')
+    return `${publicUrl.replace(/^http/, 'ws').replace(/\/$/, '')}${WEBSOCKET_PATH}`;
+  const { host: origin, hostname, protocol } = new URL(httpUrlFor(host, edge));
+  const scheme = protocol.replace('http', 'ws');
+  return `${scheme}//${wsPort === 0 ? origin : `${hostname}:${wsPort}`}${WEBSOCKET_PATH}`;
+}
+
+/** Returns the configured URL, or else a URL with the host name that the client used. */
+export function httpUrlFor(host: string, edge: Omit<EdgeAddress, 'wsPort'>): string {
+  if (edge.publicUrl !== '') return edge.publicUrl;
+  const scheme = edge.tlsCertFile === '' ? 'http' : 'https';
+  // A Host header can contain arbitrary text.
+  if (URL.canParse(`${scheme}://${host}`)) return new URL(`${scheme}://${host}`).origin;
+  return `${scheme}://${addressOf(edge.host, edge.httpPort)}`;
+}
+
+/** Returns the host name at which a listener can be reached from this machine. */
+export function reachable(host: string): string {
+  return host === '0.0.0.0' || host === '::' ? 'localhost' : host;
+}
+
+/** A node's addresses. A node that does not serve users has only `url`, which serves its health endpoints. */
+export interface Addresses {
+  readonly url: string;
+  readonly webSocketUrl: string;
+  readonly grpc: string;
+}
+
+export function addressesOf(
+  config: EdgeAddress & { readonly grpcHost: string },
+  ports: Pick<EdgeAddress, 'httpPort' | 'wsPort'>,
+  grpcPort: number,
+): Addresses {
+  const host = reachable(config.host);
+  const edge = { ...config, ...ports, host, publicUrl: '', webSocketUrl: '' };
+  return {
+    url: httpUrlFor('', edge),
+    webSocketUrl: webSocketUrlFor('', edge),
+    grpc: addressOf(reachable(config.grpcHost), grpcPort),
+  };
+}

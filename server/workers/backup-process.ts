@@ -1,0 +1,43 @@
+/** Creates or tests a backup for the server in a separate process (services/backup/backups.ts), and prints the outcome as one line. */
+import { readFileSync } from 'node:fs';
+import { toParleyError } from '../../core/errors.ts';
+import { loadConfig } from '../config/config.ts';
+import { createLogger } from '../monitoring/log.ts';
+import type { BackupJob, BackupOutcome } from '../../services/backup/backup-job.ts';
+import { makeBackup } from '../../services/backup/make-backup.ts';
+import { openBackups } from '../../services/backup/open-backups.ts';
+import { progressInto } from '../../services/backup/told-progress.ts';
+import { testBackup } from '../../services/backup/test-backup.ts';
+
+async function outcomeOf({ act, place, lastPlace, settings }: BackupJob): Promise<BackupOutcome> {
+  const { config } = loadConfig({
+    flags: [],
+    env: settings,
+    workingDir: process.cwd(),
+    readText: (path) => readFileSync(path, 'utf8'),
+  });
+  const backups = await openBackups(config, place);
+  const { label } = backups;
+  const progress = progressInto(config.dataDir);
+  if (act === 'make') {
+    const backup = shown(
+      await makeBackup({ config, backups, isKnown: lastPlace === label, progress }),
+    );
+    return { is: 'made', backup, label };
+  }
+  const log = createLogger('error', 'backup');
+  const { backup, test } = await testBackup({ config, backups, log, progress });
+  return { is: 'tested', backup: shown(backup), test, label };
+}
+
+/** Omits the lists in the backup, which can be long. */
+function shown<T extends object>(backup: T): T {
+  return { ...backup, list: [], accounts: [] };
+}
+
+const job = JSON.parse(readFileSync(0, 'utf8')) as BackupJob;
+Object.assign(process.env, job.environment);
+const outcome = await outcomeOf(job).catch(
+  (error: unknown): BackupOutcome => ({ is: 'failed', why: toParleyError(error).message }),
+);
+process.stdout.write(`${JSON.stringify(outcome)}\n`, () => process.exit());

@@ -1,0 +1,81 @@
+/** Opens the conversations of a restored data directory without a server. No clients are served and nothing is sent. */
+import { join } from 'node:path';
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
+import type { Logger } from '../../core/observe.ts';
+import type { Stores } from '../../gateways/stores.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { BrokerReader } from '../broker-client/broker-reader.ts';
+import { readCluster } from '../storage/cluster.ts';
+import type { Config } from '../config/config-table.ts';
+import { secretWrap } from '../storage/key-wrap.ts';
+import { MainStores } from '../broker-client/main-stores.ts';
+import { storeOptions } from '../threads/node-options.ts';
+import { REAL_RANDOM } from '../../services/system/real-time.ts';
+import { transferred } from '../links/rpc.ts';
+import { spawnThread } from '../threads/spawn.ts';
+import { startStore } from '../threads/start-store.ts';
+import type { StoreCalls } from '../threads/store-thread.ts';
+import { MIB } from '../../core/units.ts';
+import { STORE } from '../../services/backup/data-files.ts';
+
+/** The cache is small because the data is read only once and the running server has more use for the memory. */
+const CACHE_BYTES: number = 8 * MIB;
+
+export class RestoredStore {
+  readonly shards: number;
+  readonly broker: BrokerReader;
+  readonly #stores: Stores;
+  readonly #calls: StoreCalls;
+  readonly #worker: Worker;
+
+  private constructor(parts: {
+    readonly shards: number;
+    readonly stores: Stores;
+    readonly calls: StoreCalls;
+    readonly worker: Worker;
+  }) {
+    this.shards = parts.shards;
+    this.#stores = parts.stores;
+    this.#calls = parts.calls;
+    this.#worker = parts.worker;
+    this.broker = new BrokerReader(parts.stores);
+  }
+
+  static async open(config: Config, log: Logger): Promise<RestoredStore> {
+    const keyFile = openKeyFile(config.keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
+    const cluster = readCluster(config.dataDir, secretWrap(keyFile.secret));
+    const options = storeOptions({ config, cluster, keyFile, isJoining: false });
+    // Calls to a failed thread would never return. The process has no other work to do, so exit.
+    const fatal = (code: number): void => process.exit(code);
+    const watch = { log, fatal, ended: fatal };
+    const { worker, calls } = startStore({
+      options: {
+        ...options,
+        directory: join(config.dataDir, STORE),
+        stateCacheBytes: CACHE_BYTES,
+        // Disable retention: messages that have expired by now had not expired at backup time.
+        limits: { ...options.limits, historyMs: 0, undeliveredMs: 0 },
+      },
+      dialPeer: () => Promise.resolve(),
+      spawn: (name, workerData, transferList) =>
+        spawnThread({ name, workerData, transferList }, watch),
+      log,
+    });
+    await calls.open();
+    await calls.start();
+    const connectStore = async (port: MessagePort): Promise<void> =>
+      calls.connect(transferred(port));
+    const { port1: port, port2 } = new MessageChannel();
+    await connectStore(port2);
+    const stores = new MainStores({ log, cluster, port, nodes: [config.nodeId], connectStore });
+    stores.start();
+    return new RestoredStore({ shards: cluster.shards, stores, calls, worker });
+  }
+
+  async close(): Promise<void> {
+    this.#stores.stop();
+    await this.#calls.stop();
+    this.#worker.removeAllListeners('exit');
+    await this.#worker.terminate();
+  }
+}

@@ -1,0 +1,115 @@
+/** Runs the process that creates or tests a backup, and tracks its progress. Only one such process runs at a time. */
+import { constants } from 'node:os';
+import { fileURLToPath } from 'node:url';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { threadFile } from '../../core/thread-file.ts';
+import type { Fields } from '../../proto/codec.ts';
+import type * as pb from '../../proto/gen/parley/admin/v1/backup_pb.ts';
+import type { Backup, BackupTest } from './contract.ts';
+import { envNameOf, settingsIn } from '../../server/config/config.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { linesOf } from '../system/launched.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+import { DAY } from '../../core/units.ts';
+import type { BackupJob, BackupOutcome } from './backup-job.ts';
+import { clearLeftOver } from './open-backups.ts';
+import { tellBusy } from './told-busy.ts';
+import { progressIn } from './told-progress.ts';
+
+const PROGRAM = fileURLToPath(threadFile('./backup-process', import.meta.url));
+/** Enough for a large server's file list and the conversations being compared. */
+const HEAP_MB = 1024;
+
+interface BackupOrder {
+  /** A location in the format of PARLEY_BACKUP_TO, or '' to use that setting. */
+  readonly place: string;
+  /** Same as in BackupJob. */
+  readonly lastPlace?: string;
+  /** True if an operator is waiting for the result. */
+  readonly isAwaited: boolean;
+}
+
+export class BackupWork {
+  readonly #config: Config;
+  readonly #rows: () => Promise<number>;
+  #running: BackupJob['act'] | undefined;
+  #last: BackupOutcome | undefined;
+
+  /** `rows` returns the number of rows that the node's store has appended so far. */
+  constructor(config: Config, rows: () => Promise<number>) {
+    this.#config = config;
+    this.#rows = rows;
+  }
+
+  get running(): BackupJob['act'] | undefined {
+    return this.#running;
+  }
+
+  /** Throws if a job is already running. Later failures are reported as an outcome. */
+  begin(act: BackupJob['act'], order: BackupOrder): { readonly ended: Promise<BackupOutcome> } {
+    if (this.#running !== undefined)
+      throw new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        'a backup is being made or tested already: try again when that has ended',
+      );
+    this.#running = act;
+    this.#last = undefined;
+    return { ended: this.#run(act, order) };
+  }
+
+  told(): Fields<pb.BackupWork> {
+    if (this.#running !== undefined) return { running: true, ...progressIn(this.#config.dataDir) };
+    const last = this.#last;
+    if (last === undefined) return {};
+    if (last.is === 'failed') return { fault: last.why };
+    const test = last.is === 'tested' ? last.test : undefined;
+    return { place: last.label, backup: shapeOf(last.backup, test) };
+  }
+
+  async #run(act: BackupJob['act'], order: BackupOrder): Promise<BackupOutcome> {
+    const { dataDir } = this.#config;
+    const end = tellBusy({ dataDir, rows: this.#rows, clock: REAL_CLOCK, timers: REAL_TIMERS });
+    const outcome = await this.#outcomeOf(act, order);
+    await end();
+    await clearLeftOver(dataDir);
+    this.#last = outcome;
+    this.#running = undefined;
+    return outcome;
+  }
+
+  async #outcomeOf(
+    act: BackupJob['act'],
+    { place, lastPlace = '', isAwaited }: BackupOrder,
+  ): Promise<BackupOutcome> {
+    const { PRIORITY_NORMAL, PRIORITY_BELOW_NORMAL } = constants.priority;
+    const settings = [...settingsIn(this.#config)];
+    const environment = Object.entries(process.env).filter(([name]) => !name.startsWith('PARLEY_'));
+    const job: BackupJob = {
+      act,
+      place,
+      lastPlace,
+      settings: Object.fromEntries(settings.map(([name, text]) => [envNameOf(name), text])),
+      environment: Object.fromEntries(environment),
+    };
+    try {
+      const lines = await linesOf({
+        path: PROGRAM,
+        input: JSON.stringify(job),
+        msMax: DAY,
+        heapMb: HEAP_MB,
+        priority: isAwaited ? PRIORITY_NORMAL : PRIORITY_BELOW_NORMAL,
+      });
+      const said = lines.at(-1);
+      if (said !== undefined) return JSON.parse(said) as BackupOutcome;
+      return { is: 'failed', why: 'its process ended before it had done' };
+    } catch (error) {
+      return { is: 'failed', why: toParleyError(error).message };
+    }
+  }
+}
+
+/** Converts a backup to the form reported to operators. */
+export function shapeOf(backup: Backup, test: BackupTest | undefined): Fields<pb.Backup> {
+  const { id: backupId, timeMs, endTimeMs, bytes, newBytes, files, users } = backup;
+  return { backupId, timeMs, endTimeMs, bytes, newBytes, files, users, test };
+}

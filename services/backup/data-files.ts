@@ -1,0 +1,96 @@
+/** The files included in a backup of a data directory, wherever they are currently stored. */
+import { readdir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { codeOf } from '../../core/errors.ts';
+import { NodeDisk } from '../../storage-engine/node-disk.ts';
+import { segmentEnd } from '../../storage-engine/wal/segment-end.ts';
+import { segmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { SNAPSHOT_FOLDER } from '../../server/snapshots/snapshot-place.ts';
+import type { HeldData } from './held-data.ts';
+import { holdFiles } from './hold-files.ts';
+
+export interface DataFile {
+  /** The path relative to the data directory, with `/` as the separator. */
+  readonly path: string;
+  /** The path to read the file from. */
+  readonly from: string;
+  readonly bytes: number;
+  readonly changed: string;
+}
+
+export const STORE = 'store-0';
+export const MEDIA = 'media';
+/** Files that each process recreates or that identify a process. They are of no use to another server. */
+const NOT_KEPT =
+  /^(lock.*|admin\.sock|founding|joining|recovering|used\.json|backups\.json|postgres\.json|.*\.(log|tmp|sock))$/;
+/** Matches the parts of completed files. All other parts belong to unfinished uploads. */
+const WHOLE = /\.\d+$/;
+
+export async function conversationFiles(
+  { directory }: HeldData,
+  { dataDir }: Config,
+): Promise<{
+  readonly files: readonly DataFile[];
+  readonly logEnd: { readonly segment: number; readonly offset: number };
+}> {
+  const disk = new NodeDisk(join(directory, STORE));
+  const ends = new Map<string, number>();
+  let logEnd = { segment: 0, offset: 0 };
+  for (const segment of segmentIds(disk.list('wal'))) {
+    const offset = await segmentEnd(disk, segment);
+    ends.set(`${STORE}/${segmentPath(segment)}`, offset);
+    logEnd = { segment, offset };
+  }
+  const files: DataFile[] = [];
+  for (const folder of ['keys', 'wal', 'state'])
+    for await (const file of filesBelow(directory, `${STORE}/${folder}`))
+      files.push({ ...file, bytes: ends.get(file.path) ?? file.bytes });
+  // These files are replaced, never modified in place.
+  const entries = await readdir(dataDir, { withFileTypes: true });
+  const kept = entries.filter((entry) => entry.isFile() && !NOT_KEPT.test(entry.name));
+  const names = new Set(kept.map(({ name }) => name));
+  await holdFiles(dataDir, directory, (name) => names.has(name));
+  for (const name of names) {
+    const file = await fileAt(directory, name);
+    if (file !== undefined) files.push(file);
+  }
+  return { files, logEnd };
+}
+
+/** Yields the uploaded files, if they are stored in a directory. */
+export async function* mediaFiles(config: Config): AsyncGenerator<DataFile> {
+  if (!config.mediaS3Url.isEmpty()) return;
+  const directory = config.mediaDir || join(config.dataDir, MEDIA);
+  // Snapshots of logs on a storage engine are not user files, and a restored server does not need them.
+  for await (const file of filesBelow(directory, ''))
+    if (WHOLE.test(file.path) && !file.path.startsWith(`${SNAPSHOT_FOLDER}/`))
+      yield { ...file, path: `${MEDIA}/${file.path}` };
+}
+
+async function* filesBelow(root: string, folder: string): AsyncGenerator<DataFile> {
+  const entries = await readdir(join(root, folder), { withFileTypes: true }).catch(unlessMissing);
+  for (const entry of entries) {
+    const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
+    if (entry.isDirectory()) yield* filesBelow(root, path);
+    const file = entry.isFile() ? await fileAt(root, path) : undefined;
+    if (file !== undefined) yield file;
+  }
+}
+
+/** Returns undefined if the file has just been deleted. */
+async function fileAt(root: string, path: string): Promise<DataFile | undefined> {
+  const from = join(root, path);
+  try {
+    const { size, mtimeNs } = await stat(from, { bigint: true });
+    return { path, from, bytes: Number(size), changed: String(mtimeNs) };
+  } catch (error) {
+    unlessMissing(error);
+    return undefined;
+  }
+}
+
+function unlessMissing(error: unknown): readonly [] {
+  if (codeOf(error) === 'ENOENT') return [];
+  throw error;
+}

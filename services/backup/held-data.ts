@@ -1,0 +1,68 @@
+/** The source of a backup: a point-in-time view of the data directory, whether or not a server is running on it. */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { ParleyError } from '../../core/errors.ts';
+import { withAdmin } from '../../server/admin/admin-client.ts';
+import { CLUSTER_FILE } from '../../server/storage/cluster.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { takeDataDirectory } from '../../server/storage/data-directory.ts';
+import { REAL_CLOCK } from '../system/real-time.ts';
+import { holdFiles, isSegment } from './hold-files.ts';
+import { BACKUP_FOLDER } from './open-backups.ts';
+
+export interface HeldData {
+  /** Contains `store-0`, like the data directory. */
+  readonly directory: string;
+  /** Everything acknowledged before this time is included. */
+  readonly timeMs: number;
+  release(): Promise<void>;
+}
+
+/** The folder in which the data is pinned. The server pins the data if it is running, and otherwise this process does. */
+export function heldFolder(dataDir: string): string {
+  return join(dataDir, BACKUP_FOLDER, 'held');
+}
+
+/** The caller must hold the backup lock. */
+export async function holdData(config: Config): Promise<HeldData> {
+  const { dataDir } = config;
+  if (!existsSync(join(dataDir, CLUSTER_FILE)))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${dataDir} is not the data directory of a server that has run: name it with --data-dir or PARLEY_DATA_DIR`,
+    );
+  return withAdmin(config, async (admin) => {
+    const { running } = await admin.getStatus({});
+    if (!running) return holdStopped(dataDir);
+    const { directory, timeMs } = await admin.holdData({});
+    // The server may have stopped or restarted in the meantime.
+    const release = (): Promise<void> => withAdmin(config, (now) => released(now.releaseData({})));
+    return { directory, timeMs, release };
+  });
+}
+
+async function released(answer: Promise<unknown>): Promise<void> {
+  await answer.catch(() => undefined);
+}
+
+async function holdStopped(dataDir: string): Promise<HeldData> {
+  const directory = heldFolder(dataDir);
+  const data = takeDataDirectory(dataDir);
+  try {
+    await rm(directory, { recursive: true, force: true });
+    const [from, to] = [join(dataDir, 'store-0'), join(directory, 'store-0')];
+    await holdFiles(join(from, 'keys'), join(to, 'keys'));
+    await holdFiles(join(from, 'wal'), join(to, 'wal'), isSegment);
+    await holdFiles(join(from, 'state'), join(to, 'state'), isOfState);
+  } finally {
+    data.release();
+  }
+  const release = (): Promise<void> => rm(directory, { recursive: true, force: true });
+  return { directory, timeMs: REAL_CLOCK.nowMs(), release };
+}
+
+/** Whether a RocksDB file is neither the lock file nor an info log. */
+function isOfState(name: string): boolean {
+  return name !== 'LOCK' && !name.startsWith('LOG');
+}

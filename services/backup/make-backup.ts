@@ -1,0 +1,165 @@
+/**
+ * Creates a backup, with or without a running server. It copies a point-in-time view of the conversation files, then
+ * the accounts (so they are never older than the data that references them), then the uploaded files. Data that is
+ * already backed up is not read again.
+ */
+import { open } from 'node:fs/promises';
+import { codeOf } from '../../core/errors.ts';
+import { hex } from '../../core/bytes.ts';
+import type { BackupStore } from './backup-store.ts';
+import { PART_BYTES, type Backup, type BackupFile } from './contract.ts';
+import { LineParts } from './line-parts.ts';
+import { dumpAccounts } from '../identity/adapters/accounts-dump.ts';
+import { Database } from '../database/database.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { openAccountsDatabase } from '../../server/accounts/accounts.ts';
+import { readCluster } from '../../server/storage/cluster.ts';
+import { hasRole } from '../../server/config/config.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { secretWrap } from '../../server/storage/key-wrap.ts';
+import { REAL_CLOCK, REAL_RANDOM } from '../system/real-time.ts';
+import { programVersion } from '../../server/monitoring/version.ts';
+import { conversationFiles, MEDIA, mediaFiles, type DataFile } from './data-files.ts';
+import { DURABLE_TABLES } from './durable-tables.ts';
+import { holdData } from './held-data.ts';
+import { takeBackupLock } from './open-backups.ts';
+import { paceIn, type Pace } from './pace.ts';
+
+export interface MakeBackupParts {
+  readonly config: Config;
+  readonly backups: BackupStore;
+  /** Whether earlier backups exist at this destination. */
+  readonly isKnown?: boolean;
+  /** Called with the number of bytes copied, and with the total size of all files once it is known. */
+  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+}
+
+export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
+  const { config, backups, isKnown = false } = parts;
+  const unlock = takeBackupLock(config.dataDir);
+  try {
+    const { secret } = openKeyFile(config.keyFile, {
+      isDataDirectoryNew: false,
+      random: REAL_RANDOM,
+    });
+    const held = await holdData(config);
+    try {
+      const cluster = readCluster(config.dataDir, secretWrap(secret));
+      await backups.belongTo(`${hex(cluster.clusterId)} ${config.nodeId}`, isKnown);
+      const { files, logEnd } = await conversationFiles(held, config);
+      const accounts = await storeAccounts(parts);
+      const stored = await storeFiles(parts, files, paceIn(config.dataDir));
+      const backup = await backups.finish(() => ({
+        format: 1,
+        id: idOf(held.timeMs),
+        timeMs: held.timeMs,
+        endTimeMs: REAL_CLOCK.nowMs(),
+        version: programVersion(),
+        nodeId: config.nodeId,
+        epoch: cluster.epoch,
+        key: backups.key.name,
+        newBytes: backups.newBytes,
+        logEnd,
+        ...accounts,
+        ...stored,
+      }));
+      await backups.thin(REAL_CLOCK.nowMs());
+      return backup;
+    } finally {
+      await held.release();
+    }
+  } finally {
+    unlock();
+  }
+}
+
+function idOf(timeMs: number): string {
+  return new Date(timeMs).toISOString().replaceAll(/[-:]/g, '');
+}
+
+async function storeAccounts({
+  config,
+  backups,
+}: MakeBackupParts): Promise<Pick<Backup, 'users' | 'accounts'>> {
+  // A node that only stores conversations does not have any accounts.
+  if (config.postgresUrl.isEmpty() && !hasRole(config, 'gateway'))
+    return { users: -1, accounts: [] };
+  const { target, close } = await openAccountsDatabase(config);
+  const database = new Database({ target, poolMax: 1 });
+  const lines = new LineParts((part) => backups.store(backups.key.seal(part)));
+  try {
+    const users = await dumpAccounts(database, DURABLE_TABLES, (line) => lines.add(line));
+    return { users, accounts: await lines.end() };
+  } finally {
+    await database.stop();
+    await close();
+  }
+}
+
+async function storeFiles(
+  parts: MakeBackupParts,
+  conversations: readonly DataFile[],
+  pace: Pace,
+): Promise<Pick<Backup, 'files' | 'bytes' | 'mediaBytes' | 'list'>> {
+  const { config, backups, progress } = parts;
+  const known = await backups.newestFiles();
+  const lines = new LineParts((part) => backups.store(part));
+  const media: DataFile[] = [];
+  for await (const file of mediaFiles(config)) media.push(file);
+  const all = [...conversations, ...media];
+  const allBytes = all.reduce((sum, { bytes }) => sum + bytes, 0);
+  let [files, bytes, mediaBytes] = [0, 0, 0];
+  for (const file of all) {
+    const stored =
+      (await sameAsBefore(backups, known.get(file.path), file)) ??
+      (await storeFile(backups, file, pace));
+    // An uploaded file may be deleted at any time.
+    if (stored === undefined) continue;
+    await lines.add(JSON.stringify(stored));
+    files++;
+    bytes += stored.bytes;
+    if (stored.path.startsWith(`${MEDIA}/`)) mediaBytes += stored.bytes;
+    progress?.(bytes, allBytes);
+  }
+  return { files, bytes, mediaBytes, list: await lines.end() };
+}
+
+async function sameAsBefore(
+  backups: BackupStore,
+  before: BackupFile | undefined,
+  { bytes, changed }: DataFile,
+): Promise<BackupFile | undefined> {
+  if (before?.bytes !== bytes || before.changed !== changed) return undefined;
+  for (const part of before.parts) if (!(await backups.has(part))) return undefined;
+  return before;
+}
+
+async function storeFile(
+  backups: BackupStore,
+  { path, from, bytes, changed }: DataFile,
+  pace: Pace,
+): Promise<BackupFile | undefined> {
+  const file = await open(from, 'r').catch((error: unknown) => {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+  if (file === undefined) return undefined;
+  const parts: string[] = [];
+  try {
+    for (let at = 0; at < bytes; at += PART_BYTES) {
+      const part = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes - at));
+      let done = 0;
+      while (done < part.length) {
+        const { bytesRead } = await file.read(part, done, part.length - done, at + done);
+        // The file is either immutable or its size comes from the log's own headers, so it should never shrink.
+        if (bytesRead === 0) throw new Error(`${from} became shorter while it was copied`);
+        done += bytesRead;
+      }
+      parts.push(await backups.store(part));
+      await pace.rest(part.length);
+    }
+  } finally {
+    await file.close();
+  }
+  return { path, bytes, changed, parts };
+}

@@ -1,0 +1,73 @@
+/** Opens the backups that a command or the server refers to, with the key needed to read them. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { readdir, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { hex } from '../../core/bytes.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { BackupKey } from './backup-key.ts';
+import { BackupStore } from './backup-store.ts';
+import { placeOf } from './place-of.ts';
+import { fingerprintOf, openKeyFile } from '../../storage-engine/key-file.ts';
+import { lockFile } from '../../storage-engine/rocks-database.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { REAL_RANDOM } from '../system/real-time.ts';
+
+/** Takes the location as the user typed it, relative to the working directory. An empty string means PARLEY_BACKUP_TO. */
+export async function openBackups(
+  config: Config,
+  given: string,
+  needsKey = true,
+): Promise<BackupStore> {
+  const text = given === '' ? config.backupTo.reveal() : given;
+  if (text === '')
+    throw new ParleyError('BAD_FIELD', 'name the place of the backups, or set PARLEY_BACKUP_TO');
+  const key = backupKeyOf(config, needsKey);
+  const folder = config.clusterNodes.length === 0 ? '' : `node-${config.nodeId}`;
+  const place = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : resolve(text);
+  return new BackupStore(await placeOf(place, process.env, folder), key);
+}
+
+/** Listing backups does not require the key. */
+function backupKeyOf({ keyFile }: Config, isNeeded: boolean): BackupKey {
+  if (!existsSync(keyFile) && !isNeeded) return new BackupKey(new Uint8Array(0), '');
+  if (!existsSync(keyFile))
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the key file ${keyFile} is missing: put the saved copy of the server's key file there, or name it with PARLEY_KEY_FILE`,
+    );
+  const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
+  return new BackupKey(secret, hex(fingerprintOf(secret)));
+}
+
+/** The subfolder of the data directory for files pinned by a backup and files restored by a backup test. */
+export const BACKUP_FOLDER = 'backup';
+const LOCK = 'lock';
+
+/** Allows one backup or test at a time. The kernel releases the lock when the process exits, for any reason. */
+export function takeBackupLock(dataDir: string): () => void {
+  mkdirSync(join(dataDir, BACKUP_FOLDER), { recursive: true, mode: 0o700 });
+  const release = lockFile(join(dataDir, BACKUP_FOLDER, LOCK));
+  if (release !== undefined) return release;
+  throw new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    'a backup of this server is being made or tested: wait until that has ended (parley backup list)',
+  );
+}
+
+/**
+ * Removes the leftovers of a killed backup or test, which pin files on disk that the server has since replaced. Does
+ * nothing while a backup or test is in progress.
+ */
+export async function clearLeftOver(dataDir: string): Promise<void> {
+  const folder = join(dataDir, BACKUP_FOLDER);
+  const unlock = existsSync(folder) ? lockFile(join(folder, LOCK)) : undefined;
+  if (unlock === undefined) return;
+  try {
+    for (const name of await readdir(folder))
+      if (name !== LOCK) await rm(join(folder, name), { recursive: true, force: true });
+  } catch {
+    // Files that cannot be removed now are harmless, and the next call retries.
+  } finally {
+    unlock();
+  }
+}

@@ -1,0 +1,74 @@
+/** Chooses the backup that a restore starts from, and how far to roll it forward with the log from later backups. */
+import { ParleyError } from '../../core/errors.ts';
+import type { Backup, BackupFile } from './contract.ts';
+import { MEDIA, STORE } from './data-files.ts';
+
+export interface RestorePlan {
+  readonly base: Backup;
+  /** The backup whose log continues from the log of `base`. The restored log ends at `untilMs`. If undefined, `base` is restored as is. */
+  readonly next: Backup | undefined;
+  readonly untilMs: number;
+}
+
+/** If `atMs` is undefined, uses the newest backup. `backups` must be sorted, oldest first. */
+export function planOf(backups: readonly Backup[], atMs: number | undefined): RestorePlan {
+  const newest = backups.at(-1);
+  if (newest === undefined) throw new ParleyError('BAD_FIELD', 'there is no backup');
+  if (atMs === undefined) return { base: newest, next: undefined, untilMs: newest.timeMs };
+  // Users identify a backup by the timestamp in the list, which has one-second precision.
+  const named = backups.findLast(({ timeMs }) => timeMs - (timeMs % 1000) === atMs);
+  if (named !== undefined) return { base: named, next: undefined, untilMs: named.timeMs };
+  const base = backups.findLast(({ timeMs }) => timeMs <= atMs);
+  if (base === undefined)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the oldest backup is of ${moment(backups[0]?.timeMs ?? 0)}, later than that`,
+    );
+  if (base.timeMs === atMs) return { base, next: undefined, untilMs: atMs };
+  const next = backups.find(({ timeMs }) => timeMs >= atMs);
+  if (next === undefined)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the newest backup is of ${moment(newest.timeMs)}, earlier than that: leave --at out to get it`,
+    );
+  if (next.epoch !== base.epoch) throw broken(base, next);
+  return { base, next, untilMs: atMs };
+}
+
+/**
+ * Returns the files to restore. With two backups, the logs are joined, keys and uploaded files come from both, and
+ * everything else comes from the earlier backup.
+ */
+export function joinedFiles(
+  { base, next }: RestorePlan,
+  files: readonly BackupFile[],
+  later: readonly BackupFile[],
+): readonly BackupFile[] {
+  if (next === undefined) return files;
+  const joined = new Map(files.map((file) => [file.path, file]));
+  const log = later.filter(({ path }) => path.startsWith(`${STORE}/wal/`));
+  // The earlier backup ends in the middle of a segment that the later backup contains in full.
+  const isJoined = log.some(({ path }) => segmentOf(path) === base.logEnd.segment);
+  if (!isJoined) throw broken(base, next);
+  for (const file of log)
+    if (segmentOf(file.path) >= base.logEnd.segment) joined.set(file.path, file);
+  for (const file of later)
+    if (file.path.startsWith(`${STORE}/keys/`) || file.path.startsWith(`${MEDIA}/`))
+      joined.set(file.path, file);
+  return [...joined.values()];
+}
+
+function segmentOf(path: string): number {
+  return Number(/(\d+)\.wal$/.exec(path)?.[1] ?? 0);
+}
+
+function broken(base: Backup, next: Backup): ParleyError {
+  return new ParleyError(
+    'BAD_FIELD',
+    `the log between the backups of ${moment(base.timeMs)} and ${moment(next.timeMs)} was not kept: name one of these two moments`,
+  );
+}
+
+export function moment(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}

@@ -1,0 +1,115 @@
+/**
+ * `parley restore`: restores a backup into an empty data directory. Everything is built in a subfolder and moved into
+ * place once complete, so a rejected or killed restore does not leave behind anything that a server could start from.
+ */
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { ParleyError } from '../../core/errors.ts';
+import type { Logger } from '../../core/observe.ts';
+import type { BackupStore } from './backup-store.ts';
+import type { Backup } from './contract.ts';
+import { syncDirectory } from '../../storage-engine/first-file.ts';
+import { diskOf } from '../system/disk-use.ts';
+import { CLUSTER_FILE } from '../../server/storage/cluster.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { isUnused, takeDataDirectory } from '../../server/storage/data-directory.ts';
+import { mustNameNoEngine } from '../../server/cluster/recover.ts';
+import { MEDIA } from './data-files.ts';
+import { moment, planOf, type RestorePlan } from './restore-plan.ts';
+import { restoreData, type RestoredData } from './restored-data.ts';
+
+interface RestoreParts {
+  readonly config: Config;
+  readonly backups: BackupStore;
+  /** If undefined, the newest backup is restored as is. */
+  readonly atMs: number | undefined;
+  readonly log: Logger;
+  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+}
+
+export interface Restored extends RestoredData {
+  readonly backup: Backup;
+  /** Everything acknowledged before this time is restored. */
+  readonly untilMs: number;
+}
+
+const FOLDER = 'restoring';
+
+export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
+  const { config, backups } = parts;
+  const { dataDir } = config;
+  mustNameNoEngine(config);
+  const plan = await planFor(parts);
+  const data = takeDataDirectory(dataDir);
+  try {
+    if (!isUnused(readdirSync(dataDir).filter((name) => name !== FOLDER)))
+      throw new ParleyError(
+        'BAD_FIELD',
+        `${dataDir} is not empty: move it away, or name another directory with --data-dir`,
+      );
+    await mustHaveRoom(dataDir, plan);
+    const folder = join(dataDir, FOLDER);
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { mode: 0o700 });
+    try {
+      const mediaDir = config.mediaDir || join(folder, MEDIA);
+      const restored = await restoreData({
+        ...parts,
+        backups,
+        plan,
+        config: { ...config, dataDir: folder },
+        mediaDir,
+      });
+      moveUp(folder, dataDir);
+      return { ...restored, backup: plan.base, untilMs: plan.untilMs };
+    } catch (error) {
+      rmSync(folder, { recursive: true, force: true });
+      throw error;
+    }
+  } finally {
+    data.release();
+  }
+}
+
+/** Throws a specific error if the backup cannot be restored, before anything is modified. */
+export async function planFor({
+  config,
+  backups,
+  atMs,
+}: Pick<RestoreParts, 'config' | 'backups' | 'atMs'>): Promise<RestorePlan> {
+  const found = await backups.all();
+  if (found.backups.length === 0) {
+    const damaged = found.damaged.length > 0 ? `: ${found.damaged.join(', ')} is damaged` : '';
+    throw new ParleyError('BAD_FIELD', `there is no backup in ${backups.label}${damaged}`);
+  }
+  const plan = planOf(found.backups, atMs);
+  if (plan.base.format !== 1)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the backup was made by Parley ${plan.base.version}: restore it with that version or a newer one`,
+    );
+  if (plan.base.key !== backups.key.name)
+    throw new ParleyError(
+      'BAD_FIELD',
+      `the key file ${config.keyFile} is not the one that the backup of ${moment(plan.base.timeMs)} was encrypted with: put the saved copy of the right one there, or point PARLEY_KEY_FILE at it`,
+    );
+  return plan;
+}
+
+async function mustHaveRoom(dataDir: string, { base }: RestorePlan): Promise<void> {
+  const { freeBytes } = await diskOf(dataDir);
+  if (freeBytes > base.bytes) return;
+  throw new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    `the backup takes ${Math.ceil(base.bytes / 1e6)} MB, and ${dataDir} has room for ${Math.floor(freeBytes / 1e6)} MB`,
+  );
+}
+
+/** Moves the cluster file last, because a server does not start on a directory without that file. */
+function moveUp(folder: string, dataDir: string): void {
+  const names = readdirSync(folder).filter((name) => name !== CLUSTER_FILE && name !== 'lock');
+  for (const name of [...names, CLUSTER_FILE])
+    if (existsSync(join(folder, name))) renameSync(join(folder, name), join(dataDir, name));
+  rmSync(folder, { recursive: true });
+  syncDirectory(dataDir);
+}

@@ -1,0 +1,173 @@
+/**
+ * Builds a data directory from a backup: the files, the accounts, and a new epoch, which makes devices that are ahead
+ * of the server list their data again. All data is verified against its hash during the copy.
+ */
+import { mkdir, open, rename } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { readU53, viewOf } from '../../core/bytes.ts';
+import { COMMAND_AT, COMMAND_VERSION } from '../../core/command.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Logger } from '../../core/observe.ts';
+import type { BackupStore } from './backup-store.ts';
+import type { Backup, BackupFile } from './contract.ts';
+import { linesIn } from './line-parts.ts';
+import { hasAccounts, loadAccounts } from '../identity/adapters/accounts-dump.ts';
+import { Database } from '../database/database.ts';
+import { RECORD_KIND, type WalRecord } from '../../storage-engine/contract.ts';
+import { openKeyFile } from '../../storage-engine/key-file.ts';
+import { KeyRing } from '../../storage-engine/key-ring.ts';
+import { NodeDisk } from '../../storage-engine/node-disk.ts';
+import { cutLog } from '../../storage-engine/wal/cut-log.ts';
+import { openAccountsDatabase } from '../../server/accounts/accounts.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { REAL_RANDOM } from '../system/real-time.ts';
+import { recoverNode } from '../../server/cluster/recover.ts';
+import { recordUsedParts } from '../../server/storage/used-parts.ts';
+import { MEDIA, STORE } from './data-files.ts';
+import { DURABLE_TABLES } from './durable-tables.ts';
+import type { Pace } from './pace.ts';
+import { joinedFiles, type RestorePlan } from './restore-plan.ts';
+
+export interface RestoredDataParts {
+  /** The data directory must exist and be empty. */
+  readonly config: Config;
+  readonly backups: BackupStore;
+  readonly plan: RestorePlan;
+  readonly log: Logger;
+  /** The destination for uploaded files. If '', the files are only checked for existence. */
+  readonly mediaDir: string;
+  /** Set when running alongside a server that is serving users. */
+  readonly pace?: Pace;
+  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+}
+
+export interface RestoredData {
+  /** True if the database already had accounts. Those accounts were kept. */
+  readonly hadAccounts: boolean;
+  /** True if some conversations are stored only on other nodes, so all nodes must be recovered together. */
+  readonly isPart: boolean;
+}
+
+/** The number of parts read and written concurrently. */
+const PARTS_AT_ONCE = 4;
+
+export async function restoreData(parts: RestoredDataParts): Promise<RestoredData> {
+  const { config, backups, plan, log } = parts;
+  const files = await wholeFiles(parts);
+  await writeFiles(parts, files);
+  if (plan.next !== undefined) cutAt(config, plan);
+  const hadAccounts = await restoreAccounts(config, backups, plan.next ?? plan.base);
+  recordUsedParts(config.dataDir);
+  try {
+    await recoverNode(config, { isForced: true, survivors: [], log });
+    return { hadAccounts, isPart: false };
+  } catch (error) {
+    if (error instanceof ParleyError && error.reason === 'SHARD_UNAVAILABLE')
+      return { hadAccounts, isPart: true };
+    throw error;
+  }
+}
+
+/** Returns the files after verifying that all their parts exist. */
+async function wholeFiles({ backups, plan }: RestoredDataParts): Promise<readonly BackupFile[]> {
+  const listed = async (backup: Backup | undefined): Promise<readonly BackupFile[]> => {
+    const found: BackupFile[] = [];
+    if (backup !== undefined) for await (const file of backups.files(backup)) found.push(file);
+    return found;
+  };
+  const files = joinedFiles(plan, await listed(plan.base), await listed(plan.next));
+  const stored = await backups.parts();
+  // Reading a missing part throws an error that names it.
+  for (const { path, parts } of files)
+    for (const part of parts) if (!stored.has(part)) await backups.read(part, path);
+  return files;
+}
+
+async function writeFiles(
+  { config, backups, mediaDir, progress, pace }: RestoredDataParts,
+  files: readonly BackupFile[],
+): Promise<void> {
+  const wanted = files.filter(({ path }) => mediaDir !== '' || !isMedia(path));
+  const allBytes = wanted.reduce((sum, { bytes }) => sum + bytes, 0);
+  let doneBytes = 0;
+  const queue = wanted.values();
+  const worker = async (): Promise<void> => {
+    for (const file of queue) {
+      const { path } = file;
+      const to = isMedia(path)
+        ? join(mediaDir, path.slice(MEDIA.length))
+        : join(config.dataDir, path);
+      await writeFile(backups, file, to, async (bytes) => {
+        doneBytes += bytes;
+        progress?.(doneBytes, allBytes);
+        await pace?.rest(bytes);
+      });
+    }
+  };
+  const workers = pace === undefined ? PARTS_AT_ONCE : 1;
+  await Promise.all(Array.from({ length: workers }, worker));
+}
+
+function isMedia(path: string): boolean {
+  return path.startsWith(`${MEDIA}/`);
+}
+
+async function writeFile(
+  backups: BackupStore,
+  { path, parts }: BackupFile,
+  to: string,
+  done: (bytes: number) => Promise<void>,
+): Promise<void> {
+  // Uploaded files are immutable, so a file that survived the loss of the other data is kept.
+  if (isMedia(path) && existsSync(to)) return;
+  await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+  const file = await open(`${to}.half`, 'w', 0o600);
+  try {
+    for (const part of parts) {
+      const bytes = await backups.read(part, path);
+      await file.writeFile(bytes);
+      await done(bytes.length);
+    }
+    await file.datasync();
+  } finally {
+    await file.close();
+  }
+  await rename(`${to}.half`, to);
+}
+
+/** Truncates the log after the last message at or before the target time. */
+function cutAt({ dataDir, keyFile }: Config, { base, untilMs }: RestorePlan): void {
+  const disk = new NodeDisk(join(dataDir, STORE));
+  const wrapping = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
+  const keys = new KeyRing(disk, wrapping, REAL_RANDOM);
+  keys.open();
+  cutLog({ disk, keys, isLate: (record) => timeOf(record) > untilMs, from: base.logEnd });
+}
+
+/** Returns 0 if the record has no timestamp. */
+function timeOf({ kind, payload }: WalRecord): number {
+  const isCommand = kind === RECORD_KIND.entry && payload[0] === COMMAND_VERSION;
+  return isCommand ? readU53(viewOf(payload), COMMAND_AT.timeMs) : 0;
+}
+
+/** Returns true if the database already has accounts, in which case they are kept. */
+async function restoreAccounts(
+  config: Config,
+  backups: BackupStore,
+  { accounts }: Backup,
+): Promise<boolean> {
+  if (accounts.length === 0) return false;
+  const { target, close } = await openAccountsDatabase(config);
+  const database = new Database({ target, poolMax: 2 });
+  try {
+    if (await hasAccounts(database)) return true;
+    const read = async (part: string): Promise<Uint8Array> =>
+      backups.key.open(await backups.read(part, 'the accounts'));
+    await loadAccounts(database, DURABLE_TABLES, linesIn(accounts, read));
+    return false;
+  } finally {
+    await database.stop();
+    await close();
+  }
+}

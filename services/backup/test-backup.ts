@@ -1,0 +1,225 @@
+/**
+ * Tests the newest backup: restores it next to the live data, opens it, and compares its conversations with those of
+ * the running server. Uploaded files are only checked for existence.
+ */
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hex } from '../../core/bytes.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { encodeId, rawIdsIn } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import { codecOf } from '../../proto/codec.ts';
+import { ConversationSumsSchema } from '../../proto/gen/parley/admin/v1/backup_pb.ts';
+import type { BackupStore } from './backup-store.ts';
+import type { Backup, BackupTest } from './contract.ts';
+import type { AdminCalls } from '../admin/admin-calls.ts';
+import { withAdmin } from '../../server/admin/admin-client.ts';
+import { diskOf } from '../system/disk-use.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { REAL_CLOCK } from '../system/real-time.ts';
+import { Secret } from '../system/secret.ts';
+import { differenceOf, sumsOf } from './conversation-sums.ts';
+import { BACKUP_FOLDER, takeBackupLock } from './open-backups.ts';
+import { paceIn } from './pace.ts';
+import { planFor } from './restore.ts';
+import { restoreData } from './restored-data.ts';
+import { RestoredStore } from '../../server/workers/restored-store.ts';
+
+interface TestParts {
+  readonly config: Config;
+  readonly backups: BackupStore;
+  readonly log: Logger;
+  readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
+}
+
+export interface TestedBackup {
+  readonly backup: Backup;
+  readonly test: BackupTest;
+}
+
+/** The maximum number of conversations compared per shard. Larger shards are sampled at random. */
+const COMPARED_MAX = 200;
+const AT_ONCE = 20;
+/** The pause between two queries to the server, which is also serving users. */
+const PAUSE_MS = 20;
+/** A message is timestamped shortly before it is acknowledged. */
+const MOMENT_MS = 1_000;
+const SUMS = codecOf(ConversationSumsSchema);
+
+/** Does not throw if the backup fails the test. The result describes the problems. */
+export async function testBackup(parts: TestParts): Promise<TestedBackup> {
+  const { config, backups } = parts;
+  const unlock = takeBackupLock(config.dataDir);
+  const folder = join(config.dataDir, BACKUP_FOLDER, 'test');
+  try {
+    const { base: backup } = await planFor({ config, backups, atMs: undefined });
+    await mustHaveRoom(config, backup);
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { mode: 0o700 });
+    const found = await compared(parts, backup, folder).catch((error: unknown) => ({
+      ...NOTHING,
+      fault: toParleyError(error).message,
+    }));
+    const test = { ...found, timeMs: REAL_CLOCK.nowMs() };
+    await backups.noteTest(backup, test);
+    return { backup, test };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+    unlock();
+  }
+}
+
+type Found = Omit<BackupTest, 'timeMs'>;
+
+const NOTHING: Found = { fault: '', conversations: 0, messages: 0, compared: 0 };
+
+/** A test must not cause low disk space, which would stop users from sending messages. */
+async function mustHaveRoom(config: Config, { bytes, mediaBytes }: Backup): Promise<void> {
+  const { freeBytes, totalBytes } = await diskOf(config.dataDir);
+  const kept = (totalBytes * 1.5 * config.diskFreePercentMin) / 100;
+  if (freeBytes - (bytes - mediaBytes) > kept) return;
+  throw new ParleyError(
+    'BACKEND_UNAVAILABLE',
+    `the disk has no room for a test, which takes ${Math.ceil((bytes - mediaBytes) / 1e6)} MB for a while`,
+  );
+}
+
+async function compared(parts: TestParts, backup: Backup, dataDir: string): Promise<Found> {
+  const { backups, log, progress } = parts;
+  const config: Config = {
+    ...parts.config,
+    dataDir,
+    // Standalone, with its own database.
+    clusterNodes: [],
+    clusterGateways: [],
+    postgresUrl: new Secret(''),
+    roles: ['broker', 'gateway'],
+    logLevel: 'error',
+  };
+  const plan = { base: backup, next: undefined, untilMs: backup.timeMs };
+  const pace = paceIn(parts.config.dataDir);
+  const { isPart } = await restoreData({
+    ...{ config, backups, plan, log, progress, pace },
+    mediaDir: '',
+  });
+  // This node's conversations can only be served together with those of other nodes.
+  if (isPart) return NOTHING;
+  const store = await RestoredStore.open(config, log);
+  try {
+    return await withAdmin(parts.config, async (admin) => {
+      const { running } = await admin.getStatus({});
+      const comparison = new Comparison(store, backup, running ? admin : undefined);
+      for (let shard = 0; shard < store.shards; shard++) await comparison.compare(shard);
+      return comparison.found();
+    });
+  } finally {
+    await store.close();
+  }
+}
+
+class Comparison {
+  readonly #store: RestoredStore;
+  readonly #backup: Backup;
+  /** Undefined if no server is running here. */
+  readonly #server: AdminCalls | undefined;
+  readonly #faults: string[] = [];
+  #conversations = 0;
+  #messages = 0;
+  #compared = 0;
+
+  constructor(store: RestoredStore, backup: Backup, server: AdminCalls | undefined) {
+    this.#store = store;
+    this.#backup = backup;
+    this.#server = server;
+  }
+
+  found(): Found {
+    const [first] = this.#faults;
+    const more = this.#faults.length > 1 ? ` (${this.#faults.length} differ)` : '';
+    return {
+      fault: first === undefined ? '' : `${first}${more}`,
+      conversations: this.#conversations,
+      messages: this.#messages,
+      compared: this.#compared,
+    };
+  }
+
+  async compare(shard: number): Promise<void> {
+    const restored = await this.#restoredIn(shard);
+    this.#conversations += restored.size;
+    const missing: Uint8Array[] = [];
+    for (const id of await this.#liveIn(shard)) if (!restored.has(hex(id))) missing.push(id);
+    const ids = someOf([...restored.values()]);
+    for (let at = 0; at < ids.length; at += AT_ONCE)
+      await this.#compareSome(ids.slice(at, at + AT_ONCE));
+    for (let at = 0; at < missing.length; at += AT_ONCE)
+      await this.#judgeMissing(missing.slice(at, at + AT_ONCE));
+  }
+
+  async #restoredIn(shard: number): Promise<Map<string, Uint8Array>> {
+    const found = new Map<string, Uint8Array>();
+    const journal = this.#store.broker.standing;
+    const add = (ids: readonly Uint8Array[]): void => {
+      for (const id of ids) found.set(hex(id), id);
+    };
+    const first = await journal.stored(shard, new Uint8Array(0));
+    for (let page = first; page.conversations.length > 0; ) {
+      const ids = rawIdsIn(page.conversations);
+      add(ids);
+      page = await journal.stored(shard, ids.at(-1) ?? new Uint8Array(0));
+    }
+    // Conversations created shortly before the backup appear only in the log.
+    add(rawIdsIn((await journal.changes(shard, first.through)).conversations));
+    return found;
+  }
+
+  async #liveIn(shard: number): Promise<readonly Uint8Array[]> {
+    const found: Uint8Array[] = [];
+    if (this.#server === undefined) return found;
+    for (let after = new Uint8Array(0); ; await sleep(PAUSE_MS)) {
+      const { conversations } = await this.#server.listConversationIds({ shard, after });
+      if (conversations.length === 0) return found;
+      found.push(...rawIdsIn(conversations));
+      after = new Uint8Array(found.at(-1) ?? after);
+    }
+  }
+
+  async #compareSome(ids: readonly Uint8Array[]): Promise<void> {
+    const journal = this.#store.broker.standing;
+    const restored = await Promise.all(
+      ids.map(async (id) => SUMS.decode(SUMS.encode(await sumsOf(journal, id)))),
+    );
+    for (const { sequences } of restored) this.#messages += sequences.length;
+    if (this.#server === undefined) return;
+    const through = restored.map(({ head }) => head);
+    const live = await this.#server.sumMessages({ conversations: Buffer.concat(ids), through });
+    for (const [i, id] of ids.entries()) {
+      const [here, there] = [restored[i], live.conversations[i]];
+      if (here === undefined || there === undefined) continue;
+      this.#compared++;
+      const difference = differenceOf(here, there, this.#backup.timeMs - MOMENT_MS);
+      if (difference !== undefined) this.#faults.push(`${encodeId('cnv', id)} ${difference}`);
+    }
+    await sleep(PAUSE_MS);
+  }
+
+  /** A missing conversation was usually just created after the backup. */
+  async #judgeMissing(ids: readonly Uint8Array[]): Promise<void> {
+    const through = ids.map(() => 1);
+    const live = await this.#server?.sumMessages({ conversations: Buffer.concat(ids), through });
+    for (const [i, id] of ids.entries()) {
+      const { head = 0, createTimeMs = 0 } = live?.conversations[i] ?? {};
+      if (head > 0 && createTimeMs < this.#backup.timeMs - MOMENT_MS)
+        this.#faults.push(`${encodeId('cnv', id)} is missing`);
+    }
+    await sleep(PAUSE_MS);
+  }
+}
+
+/** Returns a contiguous sample that starts at a random offset. */
+function someOf<T>(all: readonly T[]): readonly T[] {
+  if (all.length <= COMPARED_MAX) return all;
+  const from = Math.floor(Math.random() * (all.length - COMPARED_MAX));
+  return all.slice(from, from + COMPARED_MAX);
+}

@@ -1,0 +1,97 @@
+/** Events for other services (services/events), which authorize their reads with a token. */
+import { Database } from '../database/database.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import type { IdentityService } from '../identity/contract.ts';
+import type { Logger } from '../../core/observe.ts';
+import { SharedPositions } from '../consumers/shared-positions.ts';
+import type { TopicCalls } from './contract.ts';
+import { EventTables } from './event-tables.ts';
+import { GroupMembers } from './group-members.ts';
+import { LogSource } from './log-source.ts';
+import { RecordedSource } from './recorded-source.ts';
+import { StatusRecorder } from './status-recorder.ts';
+import { Topics } from './topics.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+import { mustHaveScope } from '../identity/service-scope.ts';
+
+interface ServiceTopicsParts {
+  readonly target: DatabaseTarget;
+  readonly broker: BrokerReader;
+  readonly shards: number;
+  readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
+  /** A cluster-wide unique name for this node. */
+  readonly worker: string;
+  readonly log: Logger;
+}
+
+export class ServiceTopics implements TopicCalls {
+  readonly #identity: ServiceTopicsParts['identity'];
+  readonly #tables: EventTables;
+  readonly #recorder: StatusRecorder;
+  /** For internal server components, which do not need a token. */
+  readonly topics: Topics;
+
+  constructor({ target, broker, shards, identity, worker, log }: ServiceTopicsParts) {
+    const database = new Database({ target, poolMax: 3 });
+    const tables = new EventTables(database);
+    const lease = { database, isHelper: false };
+    this.#identity = identity;
+    this.#tables = tables;
+    const logs = new LogSource({
+      logs: broker.logs,
+      conversations: broker.news(shards),
+      shards,
+      clock: REAL_CLOCK,
+    });
+    this.topics = new Topics({
+      tables,
+      sources: [logs, new RecordedSource(tables)],
+      members: new GroupMembers({
+        clock: REAL_CLOCK,
+        leaseOf: (group, member, count) =>
+          new SharedPositions({
+            ...lease,
+            consumer: `events ${group}`,
+            worker: member,
+            shards: count,
+          }),
+      }),
+      clock: REAL_CLOCK,
+    });
+    this.#recorder = new StatusRecorder({
+      tables,
+      lease: new SharedPositions({ ...lease, consumer: 'statuses', worker, shards: 1 }),
+      board: broker.board(shards),
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log,
+    });
+    this.#recorder.start();
+  }
+
+  async stop(): Promise<void> {
+    await this.#recorder.stop();
+    await this.#tables.stop();
+  }
+
+  listTopics: TopicCalls['listTopics'] = async (serviceToken) => {
+    await this.#mayRead(serviceToken);
+    return this.topics.list();
+  };
+
+  readTopic: TopicCalls['readTopic'] = async (serviceToken, asked) => {
+    await this.#mayRead(serviceToken);
+    const { topic, group, waitMs, ...options } = asked;
+    return this.topics.read(topic, group, waitMs, options);
+  };
+
+  commitTopic: TopicCalls['commitTopic'] = async (serviceToken, { topic, group, position }) => {
+    await this.#mayRead(serviceToken);
+    await this.topics.commit(topic, group, position);
+  };
+
+  async #mayRead(serviceToken: string): Promise<void> {
+    await mustHaveScope(this.#identity, serviceToken, 'events:read');
+  }
+}

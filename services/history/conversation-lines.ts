@@ -1,0 +1,170 @@
+/** Converts a conversation to export lines (services/history/own-lines.ts), page by page. */
+import { text, utf8 } from '../../core/bytes.ts';
+import { encodeId } from '../../core/ids.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type { Attachment } from '../../proto/gen/parley/v1/content_pb.ts';
+import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+
+/** A file that a message references, and its path in the export. */
+export interface ExportedFile {
+  readonly path: string;
+  readonly mediaId: string;
+  /** Empty if the file is not encrypted. */
+  readonly key: Uint8Array;
+  /** If set, the file may have been deleted for everyone else. */
+  readonly isHeld?: boolean;
+}
+
+/** The users and files referenced by the exported lines so far. */
+export interface Named {
+  readonly people: Set<string>;
+  readonly files: ExportedFile[];
+}
+
+const PAGE = 200;
+/** Below the 255-byte limit of ext4. */
+const FILE_NAME_BYTES_MAX = 240;
+const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
+
+/** Yields the conversation as visible to `reader`, or in full if there is no reader. */
+export async function* conversationLines(
+  broker: BrokerReader,
+  { raw, reader }: { readonly raw: Uint8Array; readonly reader: Uint8Array | undefined },
+  named: Named,
+): AsyncGenerator<string> {
+  const conversationId = encodeId('cnv', raw);
+  const standing = await broker.standing.standing(raw, { through: 0, changesThrough: 0 });
+  if (standing?.conversation === undefined) return;
+  const { kind, name, description, creatorUserId, createTimeMs, closed } = standing.conversation;
+  // An encrypted conversation's messages are omitted, because only its members' devices can read them. A conversation
+  // in which encryption was enabled later is exported as an unencrypted conversation that contains only its earlier
+  // messages.
+  const { encryption, encryptedFrom } = standing.conversation;
+  const encrypted = encryption === 'mls' && encryptedFrom === 0;
+  const pins = new Set(standing.conversation.pins);
+  const { settings, keepMs, keptByOperator } = standing.conversation;
+  // `historyFrom` also reveals whether a member has cleared the chat, which must not be disclosed to other members.
+  const showsLimits = reader === undefined || settings?.history === 'from_join';
+  const members = standing.members.map(({ user, role, historyFrom, joinTimeMs }) => {
+    const isLimited = historyFrom > Math.max(1, standing.first) && joinTimeMs > createTimeMs;
+    const limit = showsLimits && isLimited ? { historyFromMs: joinTimeMs } : {};
+    return { id: encodeId('usr', user), role, ...limit };
+  });
+  for (const { id } of members) named.people.add(id);
+  if (creatorUserId !== '') named.people.add(creatorUserId);
+  const about = {
+    kind,
+    name,
+    description,
+    creator: creatorUserId,
+    timeMs: createTimeMs,
+    closed,
+    encrypted,
+    ...(kind === 'group' ? { settings, keepMs, keptByOperator } : {}),
+  };
+  yield line({ type: 'conversation', id: conversationId, ...about, members });
+  const { pages } = broker;
+  for (let after = 0; ; ) {
+    const asked = { conversationId, after, limit: PAGE };
+    const { messages } = await pages.messages(raw, asked, reader);
+    for (const message of messages) {
+      const { content, sequence } = message;
+      if (message.deleted || content?.message === undefined) continue;
+      const reactions =
+        message.reactions.length === 0 ? [] : await reactionsTo(broker, { raw, reader, sequence });
+      for (const { people } of reactions) for (const id of people) named.people.add(id);
+      const shape = messageShape(message, content.message, named);
+      const pinned = pins.has(sequence);
+      yield line({ type: 'message', conversation: conversationId, ...shape, pinned, reactions });
+    }
+    const last = messages.at(-1);
+    if (last === undefined) return;
+    after = last.sequence;
+  }
+}
+
+type TextMessage = NonNullable<NonNullable<Plain<Message>['content']>['message']>;
+
+function messageShape(
+  { sequence, senderUserId, timeMs, editTimeMs }: Plain<Message>,
+  { text: written, origin, replyTo, custom, expireAfterMs, attachments }: TextMessage,
+  named: Named,
+): object {
+  named.people.add(senderUserId);
+  const entities = written?.entities.map(({ userId, ...entity }) => {
+    if (userId !== '') named.people.add(userId);
+    return { ...entity, person: userId };
+  });
+  return {
+    id: String(sequence),
+    sender: senderUserId,
+    senderName: origin?.sender,
+    timeMs: origin?.timeMs ?? timeMs,
+    text: written?.body,
+    entities: entities?.map(given),
+    replyTo: replyTo === 0 ? '' : String(replyTo),
+    ...{ editTimeMs, expireAfterMs },
+    custom: custom && { schema: custom.schema, data: base64(custom.data) },
+    files: attachments.map((attachment) => fileShape(attachment, named)),
+  };
+}
+
+function fileShape(attachment: Plain<Attachment>, named: Named): object {
+  const { mediaId, name, mimeType, width, height, durationMs, key } = attachment;
+  const path = `files/${mediaId}/${fileName(name)}`;
+  named.files.push({ path, mediaId, key });
+  const [preview, waveform] = [attachment.preview, attachment.waveform].map(base64);
+  return given({ path, name, mimeType, width, height, durationMs, preview, waveform });
+}
+
+/** Returns a file name that is safe to extract on any operating system. */
+export function fileName(name: string): string {
+  const plain = text(utf8(name)).replace(/[\p{Cc}\p{Cf}<>:"/\\|?*]+/gu, '_');
+  const characters = Array.from(plain.replace(/^[. ]+|[. ]+$/g, '')).slice(-80);
+  while (utf8(characters.join('')).length > FILE_NAME_BYTES_MAX) characters.shift();
+  const kept = characters.join('') || 'file';
+  return WINDOWS_DEVICE.test(kept) ? `_${kept}` : kept;
+}
+
+async function reactionsTo(
+  { pages }: BrokerReader,
+  at: {
+    readonly raw: Uint8Array;
+    readonly reader: Uint8Array | undefined;
+    readonly sequence: number;
+  },
+): Promise<readonly { readonly emoji: string; readonly people: readonly string[] }[]> {
+  const { raw, reader, sequence } = at;
+  const found = new Map<string, string[]>();
+  const conversationId = encodeId('cnv', raw);
+  for (let pageToken = ''; ; ) {
+    const asked = { conversationId, sequence, pageSize: PAGE, pageToken };
+    const page = await pages.reactions(raw, asked, reader);
+    for (const { userId, emojis } of page.reactors)
+      for (const emoji of emojis) found.set(emoji, [...(found.get(emoji) ?? []), userId]);
+    pageToken = page.nextPageToken;
+    if (pageToken === '') return [...found].map(([emoji, people]) => ({ emoji, people }));
+  }
+}
+
+export function line(fields: object): string {
+  return `${JSON.stringify(given(fields))}\n`;
+}
+
+/** Omits empty fields. */
+function given(fields: object): object {
+  const said = Object.entries(fields).filter(
+    ([, value]: [string, unknown]) =>
+      value !== undefined &&
+      value !== '' &&
+      value !== 0 &&
+      value !== false &&
+      !(Array.isArray(value) && value.length === 0),
+  );
+  return Object.fromEntries(said);
+}
+
+function base64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('base64');
+}

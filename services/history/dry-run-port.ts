@@ -1,0 +1,141 @@
+/** Replaces the server in `parley import --dry-run`. It applies the server's validation and limits but stores nothing. */
+import { PINS_MAX } from '../../broker/conversation/pins.ts';
+import { REACTION_KINDS_MAX } from '../../broker/conversation/reactions.ts';
+import { hex } from '../../core/bytes.ts';
+import { canonicalEmoji } from '../../core/emoji-forms.ts';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import {
+  directConversationRaw,
+  encodeId,
+  groupConversationRaw,
+  newRawId,
+  parseId,
+} from '../../core/ids.ts';
+import { FEATURES } from '../../gateways/api/offered.ts';
+import { codecOf, type Plain } from '../../proto/codec.ts';
+import * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
+import type { ImportPort } from './import-port.ts';
+import { usernameFrom } from '../identity/imported-people.ts';
+import { isAllowed, mimeTypeOf } from '../media/media-types.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { checkGroupSettings } from './imported-groups.ts';
+import { prepareRow } from './imported-row.ts';
+
+export type ImportLimits = Pick<
+  Config,
+  'groupMembersMax' | 'mediaFileBytesMax' | 'mediaUserBytesMax' | 'mediaTypes' | 'historyMs'
+>;
+
+const SURROUNDINGS: Parameters<typeof prepareRow>[3] = {
+  contentBytes: (content) => codecOf(ContentSchema).encode(content),
+  payloadHash: (clientMessageId) => clientMessageId,
+  newUuid: () => newRawId(1),
+  features: FEATURES,
+};
+
+export class DryRunPort implements ImportPort {
+  readonly #limits: ImportLimits;
+  /** File storage usage in bytes, by user ID. */
+  readonly #usedBytes = new Map<string, number>();
+  readonly #files = new Set<string>();
+  /** Pin counts by conversation ID. */
+  readonly #pins = new Map<string, number>();
+  /** Member counts by conversation ID. */
+  readonly #members = new Map<string, number>();
+
+  constructor(limits: ImportLimits) {
+    this.#limits = limits;
+  }
+
+  readonly importPeople: ImportPort['importPeople'] = async ({ people = [] }) => ({
+    accounts: Array.from(people, (person) => ({
+      userId: encodeId('usr', newRawId(1)),
+      username: usernameFrom(person instanceof Uint8Array ? '' : (person.username ?? '')),
+      made: false,
+    })),
+    taken: [],
+  });
+
+  readonly importConversation: ImportPort['importConversation'] = async (fields) => {
+    const codec = codecOf(admin.ImportConversationRequestSchema);
+    const request = codec.decode(codec.encode(fields));
+    checkGroupSettings(request);
+    const [one = newRawId(1), other = one] = request.members
+      .slice(0, 2)
+      .map(({ userId }) => parseId('usr', userId, 'members'));
+    const raw =
+      request.kind === 'direct'
+        ? directConversationRaw(one, other)
+        : groupConversationRaw(one, newRawId(1));
+    const conversationId = encodeId('cnv', raw);
+    if (request.kind !== 'direct') this.#countMembers(conversationId, request.members.length);
+    return { conversationId, resumeAt: new Uint8Array(0) };
+  };
+
+  readonly importRows: ImportPort['importRows'] = async (fields) => {
+    const codec = codecOf(admin.ImportRowsRequestSchema);
+    const request = codec.decode(codec.encode(fields));
+    this.#countMembers(request.conversationId, request.joined.length);
+    // All rows of a message are in one request.
+    const emojiByMessage = new Map<string, Set<string>>();
+    const rejected = new Set<string>();
+    const refused = request.rows.flatMap((row, at) => {
+      try {
+        const hasTarget = row.target.length > 0 && !rejected.has(hex(row.target));
+        prepareRow(request, row, hasTarget ? 1 : undefined, SURROUNDINGS);
+        if (row.body?.pin !== undefined) this.#countPin(request.conversationId);
+        countReaction(row, emojiByMessage);
+        return [];
+      } catch (thrown) {
+        rejected.add(hex(row.clientMessageId));
+        const { reason, message } = toParleyError(thrown);
+        return [{ row: at, reason, message }];
+      }
+    });
+    return { refused };
+  };
+
+  readonly importFile: ImportPort['importFile'] = async (request) => {
+    const { ownerUserId = '', requestId = '', mimeType = '', sizeBytes = 0 } = request;
+    const { mediaTypes, mediaFileBytesMax, mediaUserBytesMax } = this.#limits;
+    if (!isAllowed(mimeTypeOf(mimeType), mediaTypes))
+      throw new ParleyError('MEDIA_TYPE', 'the file type is not allowed');
+    if (sizeBytes > mediaFileBytesMax)
+      throw new ParleyError('PAYLOAD_TOO_LARGE', 'the file is too large');
+    const addedBytes = this.#files.has(requestId) ? 0 : sizeBytes;
+    const usedBytes = (this.#usedBytes.get(ownerUserId) ?? 0) + addedBytes;
+    if (usedBytes > mediaUserBytesMax)
+      throw new ParleyError('QUOTA_EXCEEDED', 'the storage quota is used up');
+    this.#usedBytes.set(ownerUserId, usedBytes);
+    this.#files.add(requestId);
+    return { mediaId: encodeId('med', newRawId(1)), partBytes: 0, missing: [] };
+  };
+
+  readonly endImport: ImportPort['endImport'] = async () => ({});
+
+  #countMembers(conversationId: string, added: number): void {
+    const count = (this.#members.get(conversationId) ?? 0) + added;
+    if (count > this.#limits.groupMembersMax)
+      throw new ParleyError('GROUP_FULL', 'too many members');
+    this.#members.set(conversationId, count);
+  }
+
+  #countPin(conversationId: string): void {
+    const count = this.#pins.get(conversationId) ?? 0;
+    if (count >= PINS_MAX) throw new ParleyError('QUOTA_EXCEEDED', 'too many pins');
+    this.#pins.set(conversationId, count + 1);
+  }
+}
+
+function countReaction(
+  { body, target }: Plain<admin.ImportedRow>,
+  emojiByMessage: Map<string, Set<string>>,
+): void {
+  if (body?.reaction === undefined) return;
+  const emoji = emojiByMessage.get(hex(target)) ?? new Set();
+  const added = canonicalEmoji(body.reaction.emoji);
+  if (!emoji.has(added) && emoji.size >= REACTION_KINDS_MAX)
+    throw new ParleyError('QUOTA_EXCEEDED', 'too many different reactions');
+  emojiByMessage.set(hex(target), emoji.add(added));
+}

@@ -1,0 +1,255 @@
+/**
+ * Streams zip exports of users' data, generating them as they are read. Nothing is written to disk, and only the entry
+ * names are kept in memory.
+ */
+import { randomUUID } from 'node:crypto';
+import { PassThrough, Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { ZipFile } from 'yazl';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import { encodeId } from '../../core/ids.ts';
+import type { Logger } from '../../core/observe.ts';
+import { OWN_VERSION } from './own-lines.ts';
+import { unsealed } from './unsealed.ts';
+import type { MediaReading } from '../media/contract.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import { conversationLines, line, type ExportedFile, type Named } from './conversation-lines.ts';
+import { heldLines } from './held-lines.ts';
+import type { OwnAccount } from './own-account.ts';
+import { ownPage } from './own-page.ts';
+
+export interface ExportedPerson {
+  readonly userId: string;
+  readonly username: string;
+  readonly displayName: string;
+  readonly kind?: string;
+  readonly isGone?: boolean;
+}
+
+export interface Wanted {
+  readonly conversations: () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /** Limits the export to the data that this user can read. If undefined, everything is exported. */
+  readonly reader?: Uint8Array;
+  /** For a user's own export, returns the data that the server has about them. */
+  readonly account?: () => Promise<OwnAccount>;
+  /** Also exports deleted content that is on hold. */
+  readonly held?: boolean;
+  /** Called before each chunk is returned. A rejection ends the export. */
+  readonly authorize?: () => Promise<void>;
+  readonly people: (ids: readonly string[]) => Promise<readonly ExportedPerson[]>;
+}
+
+interface ExportsParts {
+  readonly broker: BrokerReader;
+  readonly files: MediaReading;
+  /** Identifies this server. */
+  readonly server: string;
+  readonly log: Logger;
+}
+
+interface Running {
+  /** The user who requested the export, or '' for an operator. */
+  readonly by: string;
+  readonly authorize: Wanted['authorize'];
+  readonly chunks: AsyncIterator<Uint8Array>;
+  readonly ending: AbortController;
+  idle: NodeJS.Timeout;
+}
+
+const RUNNING_MAX = 8;
+const IDLE_MS = 60_000;
+const CHUNK_BYTES: number = 256 * 1024;
+const PEOPLE_AT_ONCE = 200;
+
+export class Exports {
+  readonly #parts: ExportsParts;
+  readonly #running = new Map<string, Running>();
+
+  constructor(parts: ExportsParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Starts an export and returns the ID for reading it. The export is aborted if it is not read for a minute. The user
+   * `by` can have only one export at a time, so starting a new one aborts the previous one. This limit does not apply
+   * to operators.
+   */
+  start(wanted: Wanted, by = ''): string {
+    for (const [id, running] of this.#running) if (by !== '' && running.by === by) this.end(id);
+    if (this.#running.size >= RUNNING_MAX)
+      throw new ParleyError(
+        'OVERLOADED',
+        'too many exports are being made',
+        {},
+        { retryAfterMs: 10_000 },
+      );
+    const id = randomUUID();
+    const ending = new AbortController();
+    const zip = new ZipFile();
+    const out = new PassThrough({ highWaterMark: CHUNK_BYTES });
+    const fail = (thrown: unknown): void => {
+      if (!ending.signal.aborted)
+        this.#parts.log.warn('an export broke off', { reason: toParleyError(thrown).reason });
+      out.destroy(toParleyError(thrown));
+    };
+    // Errors are reported to the reader. Without this handler, an error that occurs before there is a reader would
+    // crash the process.
+    out.on('error', () => undefined);
+    zip.on('error', fail);
+    zip.outputStream.pipe(out);
+    ending.signal.addEventListener('abort', () => out.destroy());
+    this.#fill(zip, wanted, ending.signal).catch(fail);
+    const chunks = out[Symbol.asyncIterator]();
+    const { authorize } = wanted;
+    this.#running.set(id, { by, authorize, chunks, ending, idle: this.#idle(id) });
+    return id;
+  }
+
+  /** Returns an empty array at the end of the export. */
+  async read(id: string): Promise<Uint8Array> {
+    const running = this.#running.get(id);
+    if (running === undefined)
+      throw new ParleyError('BAD_FIELD', 'this export has ended: begin it anew', {
+        field: 'exportId',
+      });
+    clearTimeout(running.idle);
+    try {
+      const next = await running.chunks.next();
+      if (next.done !== true) {
+        await running.authorize?.();
+        running.idle = this.#idle(id);
+        return next.value;
+      }
+    } catch (thrown) {
+      this.end(id);
+      throw toParleyError(thrown);
+    }
+    this.#running.delete(id);
+    return new Uint8Array(0);
+  }
+
+  end(id: string): void {
+    const running = this.#running.get(id);
+    this.#running.delete(id);
+    clearTimeout(running?.idle);
+    running?.ending.abort();
+  }
+
+  stop(): void {
+    for (const id of [...this.#running.keys()]) this.end(id);
+  }
+
+  #idle(id: string): NodeJS.Timeout {
+    return setTimeout(() => this.end(id), IDLE_MS).unref();
+  }
+
+  async #fill(zip: ZipFile, wanted: Wanted, signal: AbortSignal): Promise<void> {
+    const { broker, server } = this.#parts;
+    const add = async (path: string, source: AsyncIterable<unknown>): Promise<void> => {
+      const stream = Readable.from(source, { objectMode: false });
+      // Images and videos are already compressed.
+      zip.addReadStream(stream, path, { compress: !path.startsWith('files/') });
+      try {
+        await finished(stream, { signal });
+      } finally {
+        // An aborted stream still has a file open.
+        stream.destroy();
+      }
+    };
+    const head = { type: 'history', version: OWN_VERSION, server };
+    zip.addBuffer(Buffer.from(line(head)), 'history.jsonl');
+    const { reader } = wanted;
+    const account = await wanted.account?.();
+    if (account !== undefined)
+      zip.addBuffer(Buffer.from(`${JSON.stringify(account, null, 2)}\n`), 'account.json');
+    const people = new Set<string>(account?.contacts.map(({ userId }) => userId));
+    const told: Uint8Array[] = [];
+    const kept = new Set<string>();
+    const addFiles = async ({ files }: Named): Promise<void> => {
+      for (const file of new Map(files.map((one) => [one.path, one])).values()) {
+        const bytes = await this.#open(file);
+        if (bytes === undefined) continue;
+        if (account !== undefined) kept.add(file.path);
+        await add(file.path, bytes);
+      }
+    };
+    for await (const raw of wanted.conversations()) {
+      const named: Named = { people, files: [] };
+      const name = encodeId('cnv', raw);
+      await add(`conversations/${name}.jsonl`, conversationLines(broker, { raw, reader }, named));
+      await addFiles(named);
+      if (account !== undefined) told.push(raw);
+      if (wanted.held !== true) continue;
+      const erased: Named = { people, files: [] };
+      const lines = heldLines(broker, raw, erased);
+      const first = await lines.next();
+      if (first.done === true) continue;
+      await add(`held/${name}.ndjson`, followed(first.value, lines));
+      await addFiles(erased);
+    }
+    const names = new Map<string, string>();
+    await add('people.jsonl', peopleLines(wanted, [...people], names));
+    if (account !== undefined) {
+      // Read the lines again, because they are not kept in memory.
+      const lines = linesOf(broker, told, reader);
+      const nameOf = (id: string): string => names.get(id) ?? id;
+      const hasFile = (path: string): boolean => kept.has(path);
+      await add('index.html', ownPage({ account, lines, nameOf, hasFile }));
+    }
+    zip.end();
+  }
+
+  /** Returns undefined if the file is no longer stored. */
+  async #open(file: ExportedFile): Promise<AsyncIterable<Uint8Array> | undefined> {
+    const { mediaId, key, isHeld = false } = file;
+    const { files } = this.#parts;
+    try {
+      const bytes = await (isHeld ? files.readHeldMedia(mediaId) : files.readMedia(mediaId));
+      return key.length === 0 ? bytes : asFarAsItOpens(unsealed(bytes, key));
+    } catch (thrown) {
+      if (toParleyError(thrown).reason === 'MEDIA_UNKNOWN') return undefined;
+      throw thrown;
+    }
+  }
+}
+
+/** Senders encrypt their own files and may do so incorrectly. A decryption failure must not abort the export. */
+async function* asFarAsItOpens(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* bytes;
+  } catch (thrown) {
+    const { reason } = toParleyError(thrown);
+    if (reason !== 'MEDIA_TYPE' && reason !== 'CORRUPT_ENTRY') throw thrown;
+  }
+}
+
+async function* followed(first: string, rest: AsyncIterable<string>): AsyncGenerator<string> {
+  yield first;
+  yield* rest;
+}
+
+async function* linesOf(
+  broker: BrokerReader,
+  conversations: readonly Uint8Array[],
+  reader: Uint8Array | undefined,
+): AsyncGenerator<string> {
+  for (const raw of conversations)
+    yield* conversationLines(broker, { raw, reader }, { people: new Set(), files: [] });
+}
+
+async function* peopleLines(
+  { people }: Wanted,
+  ids: readonly string[],
+  names: Map<string, string>,
+): AsyncGenerator<string> {
+  for (let i = 0; i < ids.length; i += PEOPLE_AT_ONCE)
+    for (const user of await people(ids.slice(i, i + PEOPLE_AT_ONCE))) {
+      const { userId: id, username, displayName: name, kind, isGone } = user;
+      names.set(id, name || username);
+      // Webhooks never sign in and guests never return, so an import must not create accounts with sign-in links for
+      // them.
+      const bot = kind === 'bot' || kind === 'service';
+      const gone = isGone === true || kind === 'guest';
+      yield line({ type: 'person', id, username, name, bot, gone });
+    }
+}

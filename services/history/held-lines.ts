@@ -1,0 +1,35 @@
+/**
+ * Exports a conversation's deleted content that is on hold, in its original form. Each row is one line, in a format
+ * that cannot be imported. Available only to operators.
+ */
+import { encodeId } from '../../core/ids.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import { fileName, type Named } from './conversation-lines.ts';
+
+export async function* heldLines(
+  broker: Pick<BrokerReader, 'heldRows'>,
+  raw: Uint8Array,
+  named: Named,
+): AsyncGenerator<string> {
+  const conversation = encodeId('cnv', raw);
+  for await (const { sequence, senderUserId: sender, timeMs, body } of broker.heldRows(raw)) {
+    if (sender !== '') named.people.add(sender);
+    const message = body?.message;
+    const files = (message?.attachments ?? []).map(({ mediaId, name, key }) => {
+      const path = `held/files/${mediaId}/${fileName(name)}`;
+      named.files.push({ path, mediaId, key, isHeld: true });
+      return path;
+    });
+    const text = message?.text?.body;
+    const told = { conversation, sequence, sender, timeMs, text, files, body };
+    yield `${JSON.stringify(inText(told))}\n`;
+  }
+}
+
+/** The content of encrypted conversations is exported as bytes, which only their members' devices can read. */
+function inText(value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
+  if (Array.isArray(value)) return value.map(inText);
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, inText(inner)]));
+}

@@ -1,0 +1,117 @@
+/** Creates imported groups with their settings, roles and per-member history visibility. */
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { hex, sameBytes } from '../../core/bytes.ts';
+import { COMMAND_KIND, NO_ID } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { ROLE, ROLES } from '../../core/facts.ts';
+import { decodeId, groupConversationRaw, parseId } from '../../core/ids.ts';
+import { KEEP_MS_MAX, SLOW_MODE_MS_MAX } from '../../gateways/api/limits.ts';
+import { badField } from '../../gateways/api/refusals.ts';
+import type { Plain } from '../../proto/codec.ts';
+import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import { groupRequestId } from './row-names.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+
+type GroupRequest = Plain<admin.ImportConversationRequest>;
+
+interface ImportedGroupsOptions {
+  readonly broker: Pick<BrokerReader, 'standing' | 'mustKnow'>;
+  /** Commits a command with `timeMs` as its original time. */
+  readonly propose: (command: Uint8Array, timeMs: number) => Promise<unknown>;
+}
+
+export class ImportedGroups {
+  readonly #options: ImportedGroupsOptions;
+
+  constructor(options: ImportedGroupsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Creates the group, or adds its new members. A group that has messages keeps its current settings and roles on this
+   * server. For a group without messages, the setup is repeated, because it may have been interrupted.
+   */
+  async open(key: Uint8Array, request: GroupRequest, hasImportedRows: boolean): Promise<void> {
+    const { broker, propose } = this.#options;
+    checkGroupSettings(request);
+    const { name, timeMs, slowModeMs, sendAdminsOnly, membersCanAdd: addMembersToo } = request;
+    const members = request.members.map(({ userId }) => parseId('usr', userId, 'members'));
+    if (members.length === 0) await broker.mustKnow(key, FEATURE_LEVEL.hardening);
+    const before = await broker.standing.standing(key, WITH_MEMBERS);
+    const isNew = !hasImportedRows && (before?.conversation?.messageCount ?? 0) === 0;
+    const create = encodeCommand({
+      ...{ kind: COMMAND_KIND.createGroup, timeMs: 0, key, name, members },
+      caller: parseId('usr', request.creatorUserId, 'creatorUserId'),
+      requestId: groupRequestId(request.source, request.key),
+      settings: { historyAll: !request.historyFromJoin, sendAdminsOnly, addMembersToo, slowModeMs },
+    });
+    await propose(create, timeMs);
+    const after = await broker.standing.standing(key, WITH_MEMBERS);
+    if (after?.conversation?.closed !== false) return;
+    const owner = after.members.find(({ role }) => role === 'owner')?.user;
+    if (isNew) await this.#describe(key, request, owner ?? NO_ID);
+    if (owner === undefined) return;
+    const unassigned = new Set(
+      after.members.filter(({ role }) => role === 'member').map(({ user }) => hex(user)),
+    );
+    if (!isNew) for (const { user } of before?.members ?? []) unassigned.delete(hex(user));
+    for (const [i, user] of members.entries()) {
+      const role = roleOf(request.members[i]?.role);
+      if (role === ROLE.member || !unassigned.has(hex(user))) continue;
+      const header = { timeMs: 0, key, caller: owner };
+      await propose(encodeCommand({ kind: COMMAND_KIND.setRole, ...header, user, role }), timeMs);
+    }
+  }
+
+  /** Adds members who cannot read the existing rows. Rejects a group that was not created by an import. */
+  async join(key: Uint8Array, request: Plain<admin.ImportRowsRequest>): Promise<void> {
+    const { broker, propose } = this.#options;
+    const { joined: members, source } = request;
+    if (members.length === 0) return;
+    const before = await broker.standing.standing(key, WITH_MEMBERS);
+    const creator = decodeId('usr', before?.conversation?.creatorUserId ?? '') ?? NO_ID;
+    if (!sameBytes(groupConversationRaw(creator, groupRequestId(source, request.key)), key))
+      throw badField(
+        'joined',
+        'is allowed only for a group that was imported with this source and key',
+      );
+    await broker.mustKnow(key, FEATURE_LEVEL.hardening);
+    const hadOwner = before?.members.some(({ role }) => role === 'owner') === true;
+    for (const { userId, role, joinTimeMs, keepMs } of members) {
+      checkGroupSettings({ slowModeMs: 0, keepMs });
+      const caller = parseId('usr', userId, 'joined');
+      const added = { timeMs: 0, key, caller, users: [caller], role: roleOf(role) };
+      await propose(encodeCommand({ kind: COMMAND_KIND.addMembers, ...added }), joinTimeMs);
+      if (keepMs > 0 && !hadOwner)
+        await propose(encodeCommand({ ...UPDATE, key, caller, keepMs }), joinTimeMs);
+    }
+  }
+
+  async #describe(key: Uint8Array, request: GroupRequest, owner: Uint8Array): Promise<void> {
+    const { propose } = this.#options;
+    const { description, keepMs, keptByOperator, timeMs } = request;
+    const update = { ...UPDATE, key };
+    if (description !== '')
+      await propose(encodeCommand({ ...update, caller: owner, description }), timeMs);
+    const caller = keptByOperator ? NO_ID : owner;
+    // If the owner has not joined yet, retention is set when they do. Setting it without a caller would make it an
+    // operator setting.
+    const hasAuthor = keptByOperator || owner !== NO_ID;
+    if (keepMs > 0 && hasAuthor)
+      await propose(encodeCommand({ ...update, caller, keepMs }), timeMs);
+  }
+}
+
+const UPDATE = { kind: COMMAND_KIND.updateConversation, timeMs: 0, ifVersion: 0 };
+const WITH_MEMBERS = { through: 0, changesThrough: 0 };
+
+export function checkGroupSettings(group: Pick<GroupRequest, 'slowModeMs' | 'keepMs'>): void {
+  if (group.slowModeMs < 0 || group.slowModeMs > SLOW_MODE_MS_MAX)
+    throw badField('slowModeMs', 'is not between 0 and a day');
+  if (group.keepMs < 0 || group.keepMs > KEEP_MS_MAX)
+    throw badField('keepMs', 'is not between 0 and 100 years');
+}
+
+function roleOf(name: string | undefined): number {
+  return ROLE[ROLES.find((role) => role === name) ?? 'member'];
+}

@@ -1,0 +1,333 @@
+/**
+ * Imports conversations from other systems into the log, for `parley import`. No state is stored outside the log. Each
+ * row has a name derived from its source, and the newest names in the log determine where to resume.
+ *
+ * A name is a version 8 UUID: 6 bytes for the source conversation, 12 bits to distinguish the rows of one message, and
+ * 62 bits that increase with each message (services/history/row-names.ts).
+ */
+import { compareBytes, hex, sameBytes } from '../../core/bytes.ts';
+import { COMMAND_KIND } from '../../core/command.ts';
+import { encodeCommand } from '../../core/command-codec.ts';
+import { ParleyError, ruleOf, toParleyError } from '../../core/errors.ts';
+import {
+  decodeUuid,
+  directConversationRaw,
+  encodeId,
+  encodeUuid,
+  groupConversationRaw,
+  parseId,
+} from '../../core/ids.ts';
+import { setOriginTime } from '../../core/origin-time.ts';
+import { nameFiles, type PublishParts } from '../../gateways/grpc/publish.ts';
+import type { Fields, Plain } from '../../proto/codec.ts';
+import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import { conversationTag, groupRequestId } from './row-names.ts';
+import type { IdentityService } from '../identity/contract.ts';
+import { userIdOf } from '../identity/new-ids.ts';
+import type { MediaService } from '../media/contract.ts';
+import { PART_BYTES, partCountOf } from '../media/ports.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import type { ImportHandlers } from '../../server/admin/admin-service.ts';
+import { ImportedGroups } from './imported-groups.ts';
+import { prepareRow } from './imported-row.ts';
+
+export interface ImportsParts {
+  readonly broker: BrokerReader;
+  readonly stores: PublishParts['stores'];
+  readonly surroundings: PublishParts['surroundings'];
+  readonly identity: Pick<IdentityService, 'hidingReads'>;
+  readonly media: MediaService;
+}
+
+/** The maximum number of rows per call. This also limits how many rows can be committed while earlier rows are missing. */
+const ROWS_MAX = 500;
+/** Must not exceed the size of a sender's key ring, which is the only way to deduplicate rows while an upgrade is on hold. */
+const UNDER_WAY_MAX = 64;
+const PAGE = 200;
+/** The number of rows per conversation that can be looked up by name without reading the log. */
+const KNOWN_MAX = 8192;
+const CONVERSATIONS_MAX = 16;
+
+/** Maps row names to their sequences, which may still be pending. */
+type Known = Map<string, number | Promise<number>>;
+
+export class Imports implements ImportHandlers {
+  readonly #parts: ImportsParts;
+  readonly #groups: ImportedGroups;
+  readonly #known = new Map<string, Known>();
+  /** The latest in-flight call for each conversation. */
+  readonly #calls = new Map<string, Promise<unknown>>();
+
+  constructor(parts: ImportsParts) {
+    this.#parts = parts;
+    this.#groups = new ImportedGroups({
+      broker: parts.broker,
+      propose: (command, timeMs) => this.#command(command, timeMs),
+    });
+  }
+
+  readonly importConversation: ImportHandlers['importConversation'] = async (request) => {
+    const raw = request.kind === 'direct' ? directOf(request) : groupOf(request);
+    await this.#parts.broker.mustKnow(raw);
+    return this.#afterOthers(raw, () => this.#open(raw, request));
+  };
+
+  async #open(
+    raw: Uint8Array,
+    request: Plain<admin.ImportConversationRequest>,
+  ): Promise<Fields<admin.ImportConversationResponse>> {
+    const tag = conversationTag(request.source, request.key);
+    const rows = await this.#newest(raw, tag);
+    if (request.kind !== 'direct') await this.#groups.open(raw, request, rows.length > 0);
+    this.#known.delete(hex(raw));
+    const known = this.#knownOf(raw);
+    for (const { name, sequence } of rows) known.set(hex(name), sequence);
+    // Only the last call can have been partially applied. The oldest name among the last ROWS_MAX rows may belong to an
+    // earlier call, whose other rows are also known. This happens because a change shares its message's name but is
+    // imported after all messages.
+    const last = rows.toSorted((a, b) => b.sequence - a.sequence).slice(0, ROWS_MAX);
+    const oldest = last.map(({ name }) => name).sort(byOrder)[0];
+    const resumeAt = rows.length < ROWS_MAX ? new Uint8Array(0) : oldest;
+    return { conversationId: encodeId('cnv', raw), ...(resumeAt && { resumeAt }) };
+  }
+
+  readonly importRows: ImportHandlers['importRows'] = async (request) => {
+    const { conversationId } = request;
+    for (const field of ['rows', 'joined'] as const)
+      if (request[field].length > ROWS_MAX)
+        throw new ParleyError('BAD_FIELD', `${field} has more than ${ROWS_MAX}`, { field });
+    const raw = parseId('cnv', conversationId, 'conversationId');
+    return this.#afterOthers(raw, () => this.#bring(raw, request));
+  };
+
+  /** If the import command is killed, its last call may still be writing rows. The next call must see those rows. */
+  async #afterOthers<T>(raw: Uint8Array, call: () => Promise<T>): Promise<T> {
+    const key = hex(raw);
+    const others = this.#calls.get(key);
+    const own = others === undefined ? call() : others.then(call, call);
+    this.#calls.set(key, own);
+    try {
+      return await own;
+    } finally {
+      if (this.#calls.get(key) === own) this.#calls.delete(key);
+    }
+  }
+
+  async #bring(
+    raw: Uint8Array,
+    request: Plain<admin.ImportRowsRequest>,
+  ): Promise<Fields<admin.ImportRowsResponse>> {
+    const { rows } = request;
+    await this.#groups.join(raw, request);
+    const known = this.#knownOf(raw);
+    const refused: Fields<admin.RefusedRow>[] = [];
+    let passing: ParleyError | undefined;
+    const underWay = new Set<Promise<void>>();
+    for (const [at, row] of rows.entries()) {
+      const name = hex(row.clientMessageId);
+      if (known.has(name)) continue;
+      const target = await this.#sequenceOf(raw, row);
+      // The row's target might not be imported until the next attempt.
+      if (passing !== undefined) break;
+      // Await the command before sending it. Otherwise later rows would overtake rows that need a file lookup.
+      const command = await this.#commandOf(request, row, target).catch(toParleyError);
+      const sequence =
+        command instanceof ParleyError
+          ? Promise.reject(command)
+          : this.#command(command, row.timeMs).then((commit) => commit.sequence);
+      known.set(name, sequence);
+      const settled = sequence.then(
+        (landed) => void known.set(name, landed),
+        (thrown: unknown) => {
+          known.delete(name);
+          const error = toParleyError(thrown);
+          const { reason, message } = error;
+          if (isPassing(error)) passing = error;
+          else refused.push({ row: at, reason, message });
+        },
+      );
+      const done = settled.finally(() => underWay.delete(done));
+      underWay.add(done);
+      if (underWay.size >= UNDER_WAY_MAX) await Promise.race(underWay);
+    }
+    await Promise.all(underWay);
+    forgetOldest(known, KNOWN_MAX);
+    // The caller resends all rows, and those already imported are recognized by name.
+    if (passing !== undefined) throw passing;
+    return { refused };
+  }
+
+  readonly importFile: ImportHandlers['importFile'] = async (request) => {
+    const { media } = this.#parts;
+    const { ownerUserId: owner, requestId, name, mimeType, sizeBytes, part, data } = request;
+    const asked = { requestId, name, mimeType, sizeBytes, kind: '', encrypted: false, parts: [] };
+    const opened = await media.createMedia(owner, { ...asked, sha256: new Uint8Array(0) });
+    const row = opened.media;
+    if (row === undefined || row instanceof Uint8Array) throw notTaken();
+    const { mediaId = '', state, receivedParts = [] } = row;
+    const answer = { mediaId, partBytes: PART_BYTES };
+    if (state === 'ready') return answer;
+    if (state !== 'uploading' && state !== 'processing') throw notTaken();
+    // A retry may resend the last part while the complete file is still being processed.
+    if (part > 0 && state === 'uploading') await media.takeMediaPart(owner, mediaId, part, data);
+    const there = new Set([...receivedParts, part]);
+    const all = Array.from({ length: partCountOf(sizeBytes) }, (_, i) => i + 1);
+    const missing = state === 'processing' ? [] : all.filter((number) => !there.has(number));
+    if (missing.length > 0) return { ...answer, missing };
+    const made = await media.completeMedia(owner, mediaId, new Uint8Array(0));
+    if (made.state === 'ready') return answer;
+    throw made.state === 'processing'
+      ? new ParleyError(
+          'MEDIA_NOT_READY',
+          'the server is still processing a file',
+          {},
+          { retryAfterMs: 1000 },
+        )
+      : notTaken();
+  };
+
+  /** Marks the whole conversation as read for all of its members. */
+  readonly endImport: ImportHandlers['endImport'] = async ({ conversationId, timeMs, closed }) => {
+    const raw = parseId('cnv', conversationId, 'conversationId');
+    const standing = await this.#parts.broker.standing.standing(raw, NEWEST);
+    if (standing === undefined) return {};
+    const { head = 0, closed: isClosed } = standing.conversation ?? {};
+    const whole = await this.#parts.broker.standing.standing(raw, {
+      through: 0,
+      changesThrough: 0,
+    });
+    const members = whole?.members ?? [];
+    const ids = members.map(({ user }) => userIdOf(encodeId('usr', user), 'members'));
+    const hiding = new Set<string>();
+    for (let i = 0; i < ids.length; i += PAGE)
+      for (const id of await this.#parts.identity.hidingReads(ids.slice(i, i + PAGE)))
+        hiding.add(id);
+    for (let i = 0; i < members.length; i += UNDER_WAY_MAX)
+      await Promise.all(
+        members.slice(i, i + UNDER_WAY_MAX).map(({ user: caller }, at) => {
+          const marks = { deliveredThrough: head, readThrough: head };
+          const hidesReads = hiding.has(ids[i + at] ?? '');
+          const kind = COMMAND_KIND.mark;
+          const mark = encodeCommand({ kind, timeMs: 0, key: raw, caller, ...marks, hidesReads });
+          return this.#command(mark, timeMs);
+        }),
+      );
+    const owner = members.find(({ role }) => role === 'owner');
+    if (!closed || isClosed === true || owner === undefined) return {};
+    const kind = COMMAND_KIND.closeConversation;
+    await this.#command(encodeCommand({ kind, timeMs: 0, key: raw, caller: owner.user }), timeMs);
+    return {};
+  };
+
+  /** Returns the newest rows from this source, up to the number that two calls can import. */
+  async #newest(
+    raw: Uint8Array,
+    tag: Uint8Array,
+  ): Promise<readonly { readonly name: Uint8Array; readonly sequence: number }[]> {
+    const { pages, standing } = this.#parts.broker;
+    const newest = await standing.standing(raw, NEWEST);
+    const { head = 0, epoch = 0 } = newest?.conversation ?? {};
+    const found: { name: Uint8Array; sequence: number }[] = [];
+    const first = newest?.first ?? 1;
+    const conversationId = encodeId('cnv', raw);
+    for (let through = head; through >= first && found.length < 2 * ROWS_MAX; through -= PAGE) {
+      // A page may contain fewer rows than requested if the rows are large.
+      for (let sequence = Math.max(first - 1, through - PAGE); sequence < through; ) {
+        const cursor = { epoch, sequence };
+        const limit = through - sequence;
+        const { rows } = await pages.rows(raw, { conversationId, cursor, limit });
+        for (const row of rows) {
+          const name = decodeUuid(row.clientMessageId);
+          if (name !== undefined && sameBytes(name.subarray(0, tag.length), tag))
+            found.push({ name, sequence: row.sequence });
+        }
+        sequence = rows.at(-1)?.sequence ?? through;
+      }
+    }
+    return found;
+  }
+
+  /** Returns undefined if the row has no target or the target does not exist. */
+  async #sequenceOf(
+    raw: Uint8Array,
+    { target, targetTimeMs: atTimeMs }: Plain<admin.ImportedRow>,
+  ): Promise<number | undefined> {
+    if (target.length === 0) return undefined;
+    const known = this.#knownOf(raw).get(hex(target));
+    if (known !== undefined) return Promise.resolve(known).catch(() => undefined);
+    const request = { conversationId: encodeId('cnv', raw), atTimeMs, limit: PAGE };
+    const { messages } = await this.#parts.broker.pages.messages(raw, request);
+    const name = encodeUuid(target);
+    return messages.find(({ clientMessageId }) => clientMessageId === name)?.sequence;
+  }
+
+  async #commandOf(
+    request: Plain<admin.ImportRowsRequest>,
+    row: Plain<admin.ImportedRow>,
+    target: number | undefined,
+  ): Promise<Uint8Array> {
+    const { surroundings, media } = this.#parts;
+    const { send, caller } = prepareRow(request, row, target, surroundings);
+    return send.command(await nameFiles(send, caller, media));
+  }
+
+  #command(
+    command: Uint8Array,
+    timeMs: number,
+  ): Promise<{ readonly sequence: number; readonly replayed: boolean }> {
+    setOriginTime(command, timeMs);
+    return new Promise((done, fail) =>
+      this.#parts.stores.command(command, (outcome) => {
+        if (outcome instanceof ParleyError) fail(outcome);
+        else done(outcome);
+      }),
+    );
+  }
+
+  #knownOf(raw: Uint8Array): Known {
+    const key = hex(raw);
+    const known: Known = this.#known.get(key) ?? new Map();
+    this.#known.delete(key);
+    this.#known.set(key, known);
+    forgetOldest(this.#known, CONVERSATIONS_MAX);
+    return known;
+  }
+}
+
+const NEWEST = { through: 2 ** 40 - 2, changesThrough: 2 ** 40 - 1 };
+
+function notTaken(): ParleyError {
+  return new ParleyError(
+    'MEDIA_UNKNOWN',
+    'the server rejected the file while processing it; its log has the cause',
+  );
+}
+
+function directOf({ members }: Plain<admin.ImportConversationRequest>): Uint8Array {
+  const [one, other = one] = members.map(({ userId }) => parseId('usr', userId, 'members'));
+  if (one === undefined || other === undefined || members.length > 2)
+    throw new ParleyError('BAD_FIELD', 'a direct has two members', { field: 'members' });
+  return directConversationRaw(one, other);
+}
+
+function groupOf(request: Plain<admin.ImportConversationRequest>): Uint8Array {
+  const creator = parseId('usr', request.creatorUserId, 'creatorUserId');
+  return groupConversationRaw(creator, groupRequestId(request.source, request.key));
+}
+
+/** Names within a conversation are ordered by their last 8 bytes. */
+function byOrder(a: Uint8Array, b: Uint8Array): number {
+  return compareBytes(a.subarray(8), b.subarray(8));
+}
+
+function isPassing(error: ParleyError): boolean {
+  const { retry } = ruleOf(error.reason);
+  return retry === 'backoff' || retry === 'wait';
+}
+
+function forgetOldest(map: Map<string, unknown>, max: number): void {
+  for (const key of map.keys()) {
+    if (map.size <= max) return;
+    map.delete(key);
+  }
+}

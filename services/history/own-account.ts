@@ -1,0 +1,90 @@
+/** The data that the server stores about a user, for that user's own export. Conversations are exported separately. */
+import type { AuditEntry, AuditStore } from '../audit/contract.ts';
+import type {
+  Caller,
+  Contact,
+  Device,
+  IdentityService,
+  Session,
+  User,
+} from '../identity/contract.ts';
+
+export interface OwnAccount {
+  readonly user: User;
+  readonly devices: readonly Device[];
+  readonly sessions: readonly Session[];
+  readonly contacts: readonly Contact[];
+  /** Newest first. */
+  readonly log: readonly NotedAct[];
+}
+
+export interface NotedAct {
+  readonly timeMs: number;
+  readonly act: string;
+  readonly outcome: string;
+  /** For the user's own actions: the originating address or device, and the target. */
+  readonly from?: string;
+  readonly about?: string;
+}
+
+const PAGE = 1_000;
+/** PostgreSQL dates have a wider range than JavaScript dates. */
+const FOREVER_MS = Date.UTC(9999, 0);
+/** These actions are hidden from users: holds on their data, and exports requested by someone else. */
+const UNTOLD: ReadonlySet<string> = new Set([
+  'admin.add-hold',
+  'admin.remove-hold',
+  'admin.start-export',
+]);
+
+export async function ownAccount(
+  identity: IdentityService,
+  audit: Pick<AuditStore, 'list'>,
+  caller: Caller,
+): Promise<OwnAccount> {
+  return {
+    user: await identity.getUser(caller, 'me'),
+    devices: await identity.listDevices(caller),
+    sessions: await identity.listSessions(caller),
+    contacts: await contactsOf(identity, caller),
+    log: await logOf(audit, caller.userId),
+  };
+}
+
+async function contactsOf(identity: IdentityService, caller: Caller): Promise<readonly Contact[]> {
+  const contacts: Contact[] = [];
+  for (let pageToken = ''; ; ) {
+    const page = await identity.listContacts(caller, { since: '', pageSize: 200, pageToken });
+    contacts.push(...page.contacts);
+    pageToken = page.nextPageToken;
+    if (pageToken === '') return contacts;
+  }
+}
+
+async function logOf(
+  audit: Pick<AuditStore, 'list'>,
+  userId: string,
+): Promise<readonly NotedAct[]> {
+  const by = await entriesOf(audit, { by: [userId], about: [] });
+  const about = await entriesOf(audit, { by: [], about: [userId] });
+  const others = about.filter((entry) => entry.by !== userId && !UNTOLD.has(entry.act));
+  return [
+    ...by.map(({ timeMs, act, outcome, from, about: whom }) => {
+      return { timeMs, act, outcome, from, about: whom };
+    }),
+    ...others.map(({ timeMs, act, outcome }) => ({ timeMs, act, outcome })),
+  ].sort((a, b) => b.timeMs - a.timeMs);
+}
+
+async function entriesOf(
+  audit: Pick<AuditStore, 'list'>,
+  of: { readonly by: readonly string[]; readonly about: readonly string[] },
+): Promise<readonly AuditEntry[]> {
+  const entries: AuditEntry[] = [];
+  for (let after = ''; ; after = entries.at(-1)?.entryId ?? '') {
+    const range = { act: '', sinceMs: 0, untilMs: FOREVER_MS, after, limit: PAGE };
+    const page = await audit.list({ ...of, ...range });
+    entries.push(...page);
+    if (page.length < PAGE) return entries;
+  }
+}

@@ -1,0 +1,59 @@
+/** Optional export of events to Kafka (services/kafka). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger, MetricSample } from '../../core/observe.ts';
+import { SharedPositions } from '../consumers/shared-positions.ts';
+import type { Topics } from '../events/topics.ts';
+import { Database } from '../database/database.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import { KafkaSink } from './kafka-sink.ts';
+import { kafkaTargetIn } from './kafka-url.ts';
+import { REAL_TIMERS } from '../system/real-time.ts';
+import type { Secret } from '../system/secret.ts';
+
+interface KafkaCopyParts {
+  readonly target: DatabaseTarget;
+  readonly topics: Topics;
+  readonly url: Secret;
+  readonly publicUrl: string;
+  /** A cluster-wide unique name for this node. */
+  readonly worker: string;
+  /** If true, this node exports only while no dedicated node is available. */
+  readonly isHelper: boolean;
+  readonly log: Logger;
+}
+
+const STOP_MS = 1_000;
+
+export class KafkaCopy {
+  readonly #database: Database;
+  readonly #sink: KafkaSink;
+
+  /** Starts exporting on construction. */
+  constructor({ target, topics, url, publicUrl, worker, isHelper, log }: KafkaCopyParts) {
+    const kafka = kafkaTargetIn(url.reveal());
+    const database = new Database({ target, poolMax: 1 });
+    this.#database = database;
+    this.#sink = new KafkaSink({
+      topics,
+      // Loaded on demand to save memory.
+      open: async () => {
+        const { TcpProducer } = await import('./tcp-producer.ts');
+        return new TcpProducer(kafka);
+      },
+      positions: new SharedPositions({
+        ...{ database, consumer: 'kafka', worker, isHelper, shards: 1 },
+      }),
+      ...{ prefix: kafka.prefix, source: publicUrl || '/parley', timers: REAL_TIMERS, log },
+    });
+    this.#sink.start();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.race([this.#sink.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await Promise.race([this.#database.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  metrics(): readonly MetricSample[] {
+    return this.#sink.metrics();
+  }
+}

@@ -1,0 +1,139 @@
+/**
+ * Serves the URLs of files stored in a directory. Clients use them to upload parts and download files. No token is
+ * needed, because each URL is signed.
+ */
+import type { Clock } from '../../core/clock.ts';
+import { ParleyError } from '../../core/errors.ts';
+import type { Admission } from '../../gateways/http/admission.ts';
+import {
+  headerOf,
+  type HttpExchange,
+  type HttpResponse,
+  type HttpService,
+} from '../../gateways/http/exchange.ts';
+import { HttpRefusal } from '../../gateways/http/refusal.ts';
+import { FILES_PATH, type DirectoryStore } from './adapters/directory-store.ts';
+import { dispositionOf } from './disposition.ts';
+import type { SignedLinks } from './signed-links.ts';
+
+interface FilePagesOptions {
+  readonly files: DirectoryStore;
+  readonly links: SignedLinks;
+  readonly admission: Pick<Admission, 'signedLink'>;
+  readonly clock: Clock;
+}
+
+const FILE = new RegExp(`^${FILES_PATH}/([A-Za-z0-9-]+)$`);
+const PART = new RegExp(`^${FILES_PATH}/([A-Za-z0-9-]+)/(\\d{1,5})$`);
+/** Displayed content must never be executed or interpreted as anything other than its declared type. */
+const NOTHING_RUNS = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
+
+interface Range {
+  readonly from: number;
+  /** Exclusive. */
+  readonly until: number;
+}
+
+export class FilePages implements HttpService {
+  readonly #options: FilePagesOptions;
+
+  constructor(options: FilePagesOptions) {
+    this.#options = options;
+  }
+
+  methods(path: string): readonly string[] {
+    if (FILE.test(path)) return ['GET'];
+    return PART.test(path) ? ['PUT'] : [];
+  }
+
+  route(path: string): string {
+    return FILE.test(path) ? `${FILES_PATH}/{key}` : `${FILES_PATH}/{key}/{part}`;
+  }
+
+  async answer(exchange: HttpExchange): Promise<HttpResponse> {
+    const { request, verb } = exchange;
+    const { links, admission, clock } = this.#options;
+    try {
+      await admission.signedLink(exchange, async () =>
+        links.check(verb, request.path, request.query, clock.nowMs()),
+      );
+    } catch (error) {
+      if (!(error instanceof ParleyError) || error.reason === 'RATE_LIMITED') throw error;
+      throw new HttpRefusal(error.reason, error.message, { status: 403 });
+    }
+    return verb === 'PUT' ? this.#take(exchange) : this.#give(exchange);
+  }
+
+  async #take({ request }: HttpExchange): Promise<HttpResponse> {
+    const [, key = '', number = ''] = PART.exec(request.path) ?? [];
+    const sizeBytes = Number(request.query.get('size'));
+    const sha256 = Buffer.from(request.query.get('sha256') ?? '', 'base64url');
+    const announced = headerOf(request, 'content-length');
+    if (announced !== '' && Number(announced) !== sizeBytes)
+      throw new ParleyError('BAD_FIELD', `this part has ${sizeBytes} bytes`, {
+        field: 'sizeBytes',
+      });
+    await this.#options.files.take(
+      key,
+      { number: Number(number), sizeBytes, sha256 },
+      request.body,
+    );
+    return { status: 204 };
+  }
+
+  async #give({ request }: HttpExchange): Promise<HttpResponse> {
+    const { files, clock } = this.#options;
+    const { query } = request;
+    const [, key = ''] = FILE.exec(request.path) ?? [];
+    const size = Number(query.get('size'));
+    const etag = `"${key}"`;
+    const maxAge = Math.max(0, Math.floor((Number(query.get('expires')) - clock.nowMs()) / 1000));
+    const headers = {
+      etag,
+      'accept-ranges': 'bytes',
+      // A file never changes, but access to it can, so it must not be cached for longer than the URL is valid.
+      'cache-control': `public, max-age=${maxAge}, immutable`,
+      'content-security-policy': NOTHING_RUNS,
+      'cross-origin-resource-policy': 'cross-origin',
+    };
+    if (headerOf(request, 'if-none-match') === etag) return { status: 304, headers };
+    // Check before sending anything, because afterwards an error can only be signaled by closing the connection.
+    if (!(await files.has(key))) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such file');
+    const range = rangeOf(request.headers['range'], headerOf(request, 'if-range'), etag, size);
+    const { from, until } = range ?? { from: 0, until: size };
+    return {
+      status: range === undefined ? 200 : 206,
+      headers: {
+        ...headers,
+        'content-type': query.get('type') ?? 'application/octet-stream',
+        'content-disposition': dispositionOf(
+          query.get('name') ?? '',
+          query.get('show') === 'inline',
+        ),
+        'content-length': String(until - from),
+        ...(range === undefined ? {} : { 'content-range': `bytes ${from}-${until - 1}/${size}` }),
+      },
+      body: files.give({ key }, { from, until }),
+    };
+  }
+}
+
+/** Returns undefined if the whole file should be sent. A request for multiple ranges gets the whole file (RFC 9110 §14.2). */
+function rangeOf(
+  header: string | undefined,
+  condition: string,
+  etag: string,
+  size: number,
+): Range | undefined {
+  if (condition !== '' && condition !== etag) return undefined;
+  const found = /^bytes=(\d*)-(\d*)$/.exec((header ?? '').trim());
+  const [, first = '', last = ''] = found ?? [];
+  if (first === '' && last === '') return undefined;
+  const from = first === '' ? Math.max(0, size - Number(last)) : Number(first);
+  const until = first === '' || last === '' ? size : Math.min(size, Number(last) + 1);
+  if (from < until) return { from, until };
+  throw new HttpRefusal('BAD_FIELD', `the file has ${size} bytes`, {
+    status: 416,
+    headers: { 'content-range': `bytes */${size}` },
+  });
+}

@@ -1,0 +1,30 @@
+/**
+ * A proxy that gives other threads access to the media service. They may call it before the service has started or
+ * while its database is unavailable.
+ */
+import { ParleyError } from '../../core/errors.ts';
+import { Media } from './media.ts';
+import type { MediaReading, MediaService } from './contract.ts';
+
+export function laterMedia(current: () => MediaService | undefined): MediaService & MediaReading {
+  const called =
+    (name: string) =>
+    async (...args: unknown[]): Promise<unknown> => {
+      const media = current();
+      if (media === undefined)
+        throw new ParleyError(
+          'BACKEND_UNAVAILABLE',
+          'files cannot be looked up at the moment',
+          {},
+          { retryAfterMs: 1000 },
+        );
+      // serveCalls has already checked that the method exists.
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+      return Reflect.apply(Reflect.get(media, name) as () => unknown, media, args);
+    };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return new Proxy({} as MediaService & MediaReading, {
+    has: (_, name) => name in Media.prototype,
+    get: (_, name) => (typeof name === 'symbol' || name === 'then' ? undefined : called(name)),
+  });
+}

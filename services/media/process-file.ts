@@ -1,0 +1,164 @@
+/**
+ * A standalone program that processes one untrusted, possibly malicious file. It reads the file from its store, writes
+ * smaller renditions next to it, and exits.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { finished } from 'node:stream/promises';
+import { text } from 'node:stream/consumers';
+import { messageOf, ParleyError } from '../../core/errors.ts';
+import {
+  applyPatches,
+  findImageLocation,
+  findVideoLocation,
+} from '../../core/location-metadata.ts';
+import { DirectoryStore } from './adapters/directory-store.ts';
+import { byteSourceOf } from './byte-source.ts';
+import { ORIGINAL } from './media-tables.ts';
+import { SignedLinks } from './signed-links.ts';
+import type { FileStore } from './ports.ts';
+import type { Processed } from './processing.ts';
+import { endIfLarge, type ProcessJob, type ProcessSaid } from './process-job.ts';
+import { filmVersions, soundVersions } from './player-versions.ts';
+import { RenditionWriter } from './rendition-writer.ts';
+
+type Result = Omit<Processed, 'renditions'>;
+
+const DONE: Result = { outcome: 'done', cause: '' };
+
+function report(line: ProcessSaid): void {
+  process.stdout.write(`${JSON.stringify(line)}\n`);
+}
+
+async function main(): Promise<Result> {
+  endIfLarge((cause) => report({ outcome: 'interrupted', cause }));
+  const job = JSON.parse(await text(process.stdin)) as ProcessJob;
+  const store = await storeOf(job.store);
+  const { file, kind, step } = job;
+  const writer = new RenditionWriter(store, file.key, (rendition) => report({ rendition }));
+  if (step === 'renditions') {
+    await (kind === 'video' ? filmVersions : soundVersions)(await urlOf(store, job), writer);
+    return DONE;
+  }
+  if (step !== 'first') {
+    // The last report wins, so a timeout caused by a hanging store is not blamed on the file.
+    report({ outcome: 'postponed', cause: 'the file store did not respond' });
+    for (const name of [ORIGINAL, 'thumbnail']) await writer.remove(name);
+    report({ outcome: 'interrupted', cause: '' });
+  }
+  const scanned = job.scan === '' ? DONE : await scan(job.scan, store.read(file));
+  if (scanned !== DONE) return scanned;
+  // An SVG image can contain code, so the server never renders it.
+  if (kind === 'image' && job.mimeType !== 'image/svg+xml') return prepareImage(store, job, writer);
+  if (kind === 'video') await removeLocation(store, job, writer);
+  return DONE;
+}
+
+async function prepareImage(
+  store: FileStore,
+  job: ProcessJob,
+  writer: RenditionWriter,
+): Promise<Result> {
+  let cause = 'conversion was skipped';
+  if (job.step !== 'fallback') {
+    const { convertImage } = await import('./picture-versions.ts');
+    const converted = await convertImage(store.read(job.file), job.file.sizeBytes);
+    if ('renditions' in converted) {
+      for (const { about, data } of converted.renditions) await writer.write(about, [data]);
+      const isReencoded = converted.renditions.some(({ about }) => about.name === ORIGINAL);
+      if (!isReencoded) await removeLocation(store, job, writer);
+      return DONE;
+    }
+    cause = converted.problem;
+  }
+  await removeLocation(store, { ...job, mimeType: 'application/octet-stream' }, writer);
+  return { outcome: 'unconverted', cause };
+}
+
+/** If the file contains location data, writes a copy without it, which is served instead. */
+async function removeLocation(
+  store: FileStore,
+  { file, kind, mimeType }: ProcessJob,
+  writer: RenditionWriter,
+): Promise<void> {
+  const findLocation = kind === 'video' ? findVideoLocation : findImageLocation;
+  const patches = await findLocation(byteSourceOf(store, file));
+  if (patches.length === 0) return;
+  async function* patched(): AsyncGenerator<Uint8Array> {
+    let offset = 0;
+    for await (const chunk of store.read(file)) {
+      yield applyPatches(chunk, offset, patches);
+      offset += chunk.length;
+    }
+  }
+  await writer.write({ name: ORIGINAL, mimeType, width: 0, height: 0 }, patched());
+}
+
+async function storeOf(store: ProcessJob['store']): Promise<FileStore> {
+  if ('s3Url' in store) {
+    const { S3Store } = await import('./adapters/s3-store.ts');
+    return new S3Store(store.s3Url, () => Date.now(), { withoutChecksums: true });
+  }
+  const { directory, secret, linkKey } = store;
+  const links = new SignedLinks(Buffer.from(linkKey, 'base64'));
+  return new DirectoryStore({ directory, secret: Buffer.from(secret, 'base64'), links });
+}
+
+/** Uses the scanner's exit code, following the convention of clamdscan and others: 0 means that nothing was found. */
+async function scan(command: string, content: AsyncIterable<Uint8Array>): Promise<Result> {
+  const scanner = spawn('/bin/sh', ['-c', command], { stdio: ['pipe', 'ignore', 'ignore'] });
+  const exited = once(scanner, 'exit');
+  // A scanner may stop reading once it has seen enough.
+  scanner.stdin.on('error', () => undefined);
+  for await (const chunk of content) {
+    if (scanner.stdin.destroyed) break;
+    if (!scanner.stdin.write(chunk)) await Promise.race([once(scanner.stdin, 'drain'), exited]);
+  }
+  scanner.stdin.end();
+  const [code] = (await exited) as [number | null];
+  if (code === 0) return DONE;
+  if (code === 1) return { outcome: 'rejected', cause: 'the virus scanner found a threat' };
+  return { outcome: 'unscanned', cause: `the virus scanner failed with exit code ${String(code)}` };
+}
+
+/** Players need to seek within a file, so serve the file at a local URL that is private to this process. */
+async function urlOf(store: FileStore, { file }: ProcessJob): Promise<string> {
+  const path = `/${crypto.randomUUID()}`;
+  const server = createServer((request, response) => {
+    const [, first = '0', last = ''] =
+      /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? '') ?? [];
+    const from = Number(first);
+    const until = last === '' ? file.sizeBytes : Math.min(file.sizeBytes, Number(last) + 1);
+    if (request.url !== path || from >= until) return void response.writeHead(416).end();
+    response.writeHead(206, {
+      'accept-ranges': 'bytes',
+      'content-length': until - from,
+      'content-range': `bytes ${from}-${until - 1}/${file.sizeBytes}`,
+    });
+    void (async () => {
+      for await (const chunk of store.read(file, { from, until })) {
+        if (response.destroyed) return;
+        if (!response.write(chunk))
+          await Promise.race([once(response, 'drain'), finished(response).catch(() => undefined)]);
+      }
+      response.end();
+    })().catch(() => response.destroy());
+  });
+  server.listen(0, '127.0.0.1').unref();
+  await once(server, 'listening');
+  const address = server.address();
+  const port = typeof address === 'object' ? address?.port : 0;
+  return `http://127.0.0.1:${String(port)}${path}`;
+}
+
+report(
+  await main().catch((error: unknown): Result => {
+    const cause = messageOf(error);
+    // The stores throw a ParleyError or a system call error.
+    const isStoreError =
+      error instanceof ParleyError || (error instanceof Error && 'syscall' in error);
+    return { outcome: isStoreError ? 'postponed' : 'interrupted', cause };
+  }),
+);
+process.exit(0);

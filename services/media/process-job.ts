@@ -1,0 +1,35 @@
+/** The input and output of the process that handles one file. */
+import type { StoredRendition } from './media-tables.ts';
+import type { FileName } from './ports.ts';
+import type { Processed, ProcessStep } from './processing.ts';
+
+/** Passed as JSON on the process's standard input. Bytes are Base64-encoded. */
+export interface ProcessJob {
+  /** A directory, or the URL of a bucket. */
+  readonly store:
+    | { readonly directory: string; readonly secret: string; readonly linkKey: string }
+    | { readonly s3Url: string };
+  readonly file: FileName;
+  readonly kind: string;
+  readonly mimeType: string;
+  /** A shell command that receives the file, or '' if there is none. */
+  readonly scan: string;
+  readonly step: ProcessStep;
+}
+
+/** Each result is printed as one line of JSON as soon as it is known. */
+export type ProcessSaid = { readonly rendition: StoredRendition } | Omit<Processed, 'renditions'>;
+
+/** The memory limit of the process itself. */
+const PROCESS_BYTES_MAX: number = 512 * 1024 * 1024;
+const LOOK_MS = 50;
+
+/** Called at process startup. Makes the process abandon the file if it uses too much memory. */
+export function endIfLarge(report?: (cause: string) => void): void {
+  setInterval(() => {
+    if (process.memoryUsage.rss() <= PROCESS_BYTES_MAX) return;
+    report?.('processing needs more than 512 MiB of memory');
+    // `process.exit` would wait for the decoder's threads, which keep allocating.
+    process.kill(process.pid, 'SIGKILL');
+  }, LOOK_MS).unref();
+}

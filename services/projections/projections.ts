@@ -1,0 +1,63 @@
+/** Optional projection tables in the accounts' PostgreSQL (services/projections). */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from '../../core/observe.ts';
+import { Database } from '../database/database.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import type { IdentityService } from '../identity/contract.ts';
+import { ProjectedTables } from './projected-tables.ts';
+import { Projector } from './projector.ts';
+import type { ProjectionHandlers } from '../../server/admin/admin-service.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import { NOBODY } from '../identity/nobody.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+
+interface ProjectionsParts {
+  readonly target: DatabaseTarget;
+  readonly broker: BrokerReader;
+  readonly shards: number;
+  /** Identifies this node within the cluster. */
+  readonly holder: string;
+  readonly identity: Pick<IdentityService, 'getUsers'>;
+  readonly log: Logger;
+}
+
+const STOP_MS = 1000;
+
+/** Starts populating the tables as soon as it is constructed. */
+export class Projections implements ProjectionHandlers {
+  readonly #tables: ProjectedTables;
+  readonly #projector: Projector;
+  readonly #shards: number;
+
+  constructor({ target, broker, identity, shards, holder, log }: ProjectionsParts) {
+    // Use a separate pool so that the accounts service does not lose any connections. The second connection is for
+    // operator queries.
+    this.#tables = new ProjectedTables(new Database({ target, poolMax: 2 }), holder);
+    this.#shards = shards;
+    this.#projector = new Projector({
+      tables: this.#tables,
+      journal: broker.standing,
+      names: (users) => identity.getUsers(NOBODY, users),
+      shards,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log,
+    });
+    this.#projector.start();
+  }
+
+  /** In-flight work is abandoned after a short wait. The next startup resumes from the cursors. */
+  async stop(): Promise<void> {
+    await Promise.race([this.#projector.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  readonly getProjections: ProjectionHandlers['getProjections'] = async () => ({
+    ...(await this.#tables.status()),
+    shards: this.#shards,
+  });
+
+  readonly rebuildProjections: ProjectionHandlers['rebuildProjections'] = async () => ({
+    changed: await this.#tables.rebuild(),
+  });
+}

@@ -1,0 +1,69 @@
+/** Queries all gateways to find which of the users' devices are currently connected. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Clock } from '../../core/clock.ts';
+import { decodeUuid, encodeUuid } from '../../core/ids.ts';
+import type { LiveDevice, LivePeople } from './contract.ts';
+
+/** Times are expressed as the time elapsed since the event. */
+export interface LiveConnection {
+  readonly user: Uint8Array;
+  readonly device: Uint8Array;
+  readonly heardMs: number;
+  readonly usedMs: number;
+}
+
+interface LivePeopleParts {
+  /** All nodes, including this one. */
+  readonly nodes: readonly number[];
+  readonly ask: (node: number, users: readonly Uint8Array[]) => Promise<readonly LiveConnection[]>;
+  readonly clock: Clock;
+}
+
+/**
+ * Users connected to a node that does not respond count as offline, because an extra notification is better than a
+ * missed one.
+ */
+const ANSWER_MS_MAX = 250;
+/** After a node fails to respond, queries stop waiting for it for this duration. */
+const SILENT_MS = 5_000;
+const USERS_AT_ONCE = 5_000;
+
+export class AskedGateways implements LivePeople {
+  readonly #parts: LivePeopleParts;
+  readonly #silentUntilMs = new Map<number, number>();
+
+  constructor(parts: LivePeopleParts) {
+    this.#parts = parts;
+  }
+
+  async of(users: readonly string[]): Promise<ReadonlyMap<string, readonly LiveDevice[]>> {
+    const found = new Map<string, LiveDevice[]>();
+    const raw = users.flatMap((user) => decodeUuid(user) ?? []);
+    for (let at = 0; at < raw.length; at += USERS_AT_ONCE) {
+      const some = raw.slice(at, at + USERS_AT_ONCE);
+      const answers = await Promise.all(this.#parts.nodes.map((node) => this.#ask(node, some)));
+      const nowMs = this.#parts.clock.nowMs();
+      for (const { user, device, heardMs, usedMs } of answers.flat()) {
+        const key = encodeUuid(user);
+        const live = found.get(key) ?? [];
+        live.push({
+          device: encodeUuid(device),
+          heardMs: nowMs - heardMs,
+          usedMs: nowMs - usedMs,
+        });
+        found.set(key, live);
+      }
+    }
+    return found;
+  }
+
+  async #ask(node: number, users: readonly Uint8Array[]): Promise<readonly LiveConnection[]> {
+    const { clock, ask } = this.#parts;
+    if ((this.#silentUntilMs.get(node) ?? 0) > clock.monotonicMs()) return [];
+    const late = sleep(ANSWER_MS_MAX, undefined, { ref: false });
+    const answer = await Promise.race([ask(node, users).catch(() => undefined), late]);
+    if (answer !== undefined) return answer;
+    this.#silentUntilMs.set(node, clock.monotonicMs() + SILENT_MS);
+    return [];
+  }
+}

@@ -1,0 +1,280 @@
+/** A node's push notifications: the worker that sends them, and the related calls from users and services. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError, toParleyError } from '../../core/errors.ts';
+import {
+  decodeId,
+  decodeUuid,
+  encodeId,
+  encodeUuid,
+  parseId,
+  readMessageId,
+  type UserId,
+} from '../../core/ids.ts';
+import type { Logger, MetricSample } from '../../core/observe.ts';
+import { NO_ID } from '../../core/command.ts';
+import { SharedPositions } from '../consumers/shared-positions.ts';
+import type { Positions } from '../consumers/contract.ts';
+import { Database } from '../database/database.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import { Sealing } from '../identity/adapters/sealing.ts';
+import type { Caller, IdentityService, PushProvider } from '../identity/contract.ts';
+import type { KeyWrap } from '../identity/ports.ts';
+import type { LivePeople, NoticeRequest, People, Provider, PushCalls } from './contract.ts';
+import { PushDesk } from './push-desk.ts';
+import { openPushKeys } from './push-keys.ts';
+import { PushTables } from './push-tables.ts';
+import { PushWorker } from './push-worker.ts';
+import { REAL_NETWORK } from '../outside/public-address.ts';
+import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
+import { Sender } from './sender.ts';
+import type { PushHandlers } from '../../server/admin/admin-service.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import type { Config } from '../../server/config/config-table.ts';
+import { mustHaveScope } from '../identity/service-scope.ts';
+import { NOBODY } from '../identity/nobody.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
+
+export interface PushParts {
+  readonly config: Config;
+  readonly target: DatabaseTarget;
+  readonly keyWrap: KeyWrap;
+  readonly identity: IdentityService;
+  readonly broker: BrokerReader;
+  readonly shards: number;
+  /** Identifies this node within the cluster. */
+  readonly worker: string;
+  /** True if this node sends notifications only while no dedicated worker node is available. */
+  readonly isHelper: boolean;
+  readonly live: LivePeople;
+  readonly log: Logger;
+}
+
+const AGAIN_MS = 3_000;
+const STOP_MS = 1_000;
+const NAMES_AT_ONCE = 200;
+const RELATIONS_AT_ONCE = 500;
+
+export class Push implements PushCalls, PushHandlers {
+  readonly #parts: PushParts;
+  readonly #database: Database;
+  readonly #sealing: Sealing;
+  readonly #tables: PushTables;
+  readonly #desk: PushDesk;
+  #opened: Promise<VapidKeys> | undefined;
+  #worker: PushWorker | undefined;
+  #isStopped = false;
+
+  constructor(parts: PushParts) {
+    const { target, keyWrap } = parts;
+    this.#parts = parts;
+    this.#database = new Database({ target, poolMax: 3 });
+    this.#sealing = new Sealing(this.#database);
+    this.#tables = new PushTables(this.#database, this.#sealing.sealer);
+    this.#desk = new PushDesk({ tables: this.#tables, keyWrap, clock: REAL_CLOCK });
+  }
+
+  /** Starts sending as soon as the database is available. */
+  start(): void {
+    void this.#begin();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.race([this.#worker?.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  metrics(): readonly MetricSample[] {
+    return this.#worker?.metrics() ?? [];
+  }
+
+  async webPushKey(): Promise<string> {
+    return (await this.#open()).publicKey;
+  }
+
+  async testPush(
+    caller: Caller,
+    deviceId: string,
+  ): Promise<{ readonly taken: boolean; readonly answer: string }> {
+    await this.#open();
+    return this.#desk.testPush(caller, deviceId);
+  }
+
+  async notify(
+    serviceToken: string,
+    request: NoticeRequest,
+  ): Promise<{ readonly notificationId: string; readonly devices: number }> {
+    const { name } = await mustHaveScope(this.#parts.identity, serviceToken, 'notify');
+    await this.#open();
+    return this.#desk.notify(request, name);
+  }
+
+  readonly tracePush: PushHandlers['tracePush'] = async ({ message }) => {
+    await this.#open();
+    const found = await this.#tables.trace(placeOf(message));
+    const names = await this.#names([...new Set(found.map(({ user }) => user))]);
+    return {
+      deliveries: found.map((one) => ({
+        userId: encodeId('usr', rawOf(one.user)),
+        userName: names.get(one.user) ?? '',
+        deviceId: encodeId('dev', rawOf(one.device)),
+        provider: one.provider,
+        state: one.state,
+        messageTimeMs: one.timeMs,
+        dueTimeMs: one.dueMs ?? 0,
+        lines: one.log.map(({ atMs, what }) => ({ timeMs: atMs, text: what })),
+      })),
+    };
+  };
+
+  /** Creates any missing tables and keys. A failure is not cached, so the next call retries. */
+  #open(): Promise<VapidKeys> {
+    this.#opened ??= this.#tables
+      .prepare()
+      .then(() => this.#sealing.open(this.#parts.keyWrap))
+      .then(() => openPushKeys(this.#database, this.#parts.keyWrap))
+      .catch((thrown: unknown) => {
+        this.#opened = undefined;
+        throw toParleyError(thrown);
+      });
+    return this.#opened;
+  }
+
+  async #begin(): Promise<void> {
+    const { log } = this.#parts;
+    for (let trouble = ''; !this.#isStopped; )
+      try {
+        const keys = await this.#open();
+        const providers = await this.#providers(keys);
+        if (this.#isStopped) return;
+        this.#worker = this.#newWorker(new Sender({ ...REAL, providers }));
+        this.#worker.start();
+        return;
+      } catch (thrown) {
+        const { message } = toParleyError(thrown);
+        if (message !== trouble && !this.#isStopped)
+          log.warn('push notifications wait; chats go on', { cause: message });
+        trouble = message;
+        await sleep(AGAIN_MS, undefined, { ref: false });
+      }
+  }
+
+  #newWorker(sender: Sender): PushWorker {
+    const { broker, shards, worker, isHelper, live, keyWrap, config, log } = this.#parts;
+    const news = broker.news(shards);
+    const positions: Positions = new SharedPositions({
+      database: this.#database,
+      consumer: 'push',
+      worker,
+      isHelper,
+      shards,
+    });
+    const canary = config.pushCanary === '' ? undefined : decodeId('dev', config.pushCanary);
+    return new PushWorker({
+      ...REAL,
+      journal: news,
+      conversations: news,
+      positions,
+      tables: this.#tables,
+      people: this.#people(),
+      live,
+      sender,
+      keyWrap,
+      canary: canary === undefined ? '' : encodeUuid(canary),
+      log,
+    });
+  }
+
+  #people(): People {
+    return {
+      names: (users) => this.#names(users),
+      blocked: async (sender, users) => {
+        const blocked = new Set<string>();
+        for (let at = 0; at < users.length; at += RELATIONS_AT_ONCE) {
+          const ids = users.slice(at, at + RELATIONS_AT_ONCE).map(userIdOf);
+          for (const one of await this.#parts.identity.relations(userIdOf(sender), ids))
+            if (one.isBlocked) blocked.add(encodeUuid(parseId('usr', one.userId, 'userId')));
+        }
+        return blocked;
+      },
+    };
+  }
+
+  async #names(users: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const names = new Map<string, string>();
+    for (let at = 0; at < users.length; at += NAMES_AT_ONCE) {
+      const ids = users.slice(at, at + NAMES_AT_ONCE).map(userIdOf);
+      for (const { userId, displayName } of await this.#parts.identity.getUsers(NOBODY, ids))
+        names.set(encodeUuid(parseId('usr', userId, 'userId')), displayName);
+    }
+    return names;
+  }
+
+  /** The mobile providers and their libraries are loaded only if keys are configured for them. */
+  async #providers(keys: VapidKeys): Promise<Partial<Record<PushProvider, Provider>>> {
+    const { config } = this.#parts;
+    const contact = config.pushContact || defaultContact(config.publicUrl);
+    const rules = {
+      ...REAL_NETWORK,
+      ...{ allowsPrivate: config.pushPrivate === 'on', setting: 'PARLEY_PUSH_PRIVATE' },
+    };
+    const webPush = new WebPush({ keys, contact, rules, clock: REAL_CLOCK });
+    const providers: Partial<Record<PushProvider, Provider>> = {
+      webpush: webPush,
+      unified: webPush,
+    };
+    if (config.apnsTopic !== '') {
+      const { Apns } = await import('./providers/apns.ts');
+      const { apnsUrl: url, apnsTopic: topic, apnsKeyId: keyId, apnsTeamId: teamId } = config;
+      const proof =
+        config.apnsCertFile === ''
+          ? { key: read(config.apnsKeyFile), keyId, teamId }
+          : { certificate: read(config.apnsCertFile) };
+      providers.apns = new Apns({ url, topic, proof });
+    }
+    if (config.fcmAccountFile !== '') {
+      const { Fcm, accountIn } = await import('./providers/fcm.ts');
+      const account = accountIn(read(config.fcmAccountFile));
+      providers.fcm = new Fcm({ account, url: config.fcmUrl, clock: REAL_CLOCK });
+    }
+    return providers;
+  }
+}
+
+const REAL = { clock: REAL_CLOCK, timers: REAL_TIMERS, random: REAL_RANDOM };
+
+function read(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    throw new ParleyError('BAD_FIELD', `${file} cannot be read`, {}, { cause });
+  }
+}
+
+/** Parses `msg_…`, or a conversation and sequence such as `cnv_…/12`. */
+function placeOf(message: string): {
+  readonly sequence: number;
+  readonly conversation: string;
+  readonly timeMs: number | undefined;
+} {
+  const [, conversationId = '', number = ''] = /^(cnv_\w+)\/(\d+)$/.exec(message) ?? [];
+  if (conversationId !== '')
+    return {
+      conversation: encodeUuid(parseId('cnv', conversationId, 'message')),
+      sequence: Number(number),
+      timeMs: undefined,
+    };
+  const raw = parseId('msg', message, 'message');
+  // A message ID has the same suffix as its conversation's ID.
+  return { ...readMessageId(raw), conversation: encodeUuid(raw).slice(-8) };
+}
+
+function userIdOf(uuid: string): UserId {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- ids of the accounts' own tables
+  return encodeId('usr', rawOf(uuid)) as UserId;
+}
+
+function rawOf(uuid: string): Uint8Array {
+  return decodeUuid(uuid) ?? NO_ID;
+}

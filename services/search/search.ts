@@ -1,0 +1,211 @@
+/** The message search component of a node. Populates the node's share of the index and serves queries from gateways. */
+import { hkdfSync } from 'node:crypto';
+import { availableParallelism } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FEATURE_LEVEL } from '../../broker/conversation/features.ts';
+import { ParleyError } from '../../core/errors.ts';
+import { ID_BYTES } from '../../core/ids.ts';
+import type { Logger, MetricSample } from '../../core/observe.ts';
+import { counter, gauge } from '../../core/observe.ts';
+import type { SearchPort } from '../../gateways/ports.ts';
+import type { SearchPart, WantedParts } from '../../gateways/api/search-parts.ts';
+import { NotHeld, RENEW_MS, type Positions } from '../consumers/contract.ts';
+import { JournalFollower } from '../consumers/journal-follower.ts';
+import { SharedPositions } from '../consumers/shared-positions.ts';
+import { Database } from '../database/database.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import { IndexUpgrade } from './index-upgrade.ts';
+import { SearchIndexer } from './indexer.ts';
+import { LegacyIndex } from './legacy-index.ts';
+import { PartBuilder } from './part-builder.ts';
+import { SearchTables } from './search-tables.ts';
+import { TokenHashes } from './token-hashes.ts';
+import type { SearchHandlers } from '../../server/admin/admin-service.ts';
+import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import { GiveWay } from './give-way.ts';
+import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+
+interface SearchParts {
+  readonly target: DatabaseTarget;
+  /** The secret from the key file, which is the same on all nodes. */
+  readonly secret: Uint8Array;
+  readonly broker: BrokerReader;
+  readonly shards: number;
+  /** Identifies this node within the cluster. */
+  readonly worker: string;
+  /** If true, this node does the indexing only while no dedicated search node is available. */
+  readonly isHelper: boolean;
+  /** Returns the number of rows that this node's store has appended. */
+  readonly rows: () => Promise<number>;
+  readonly log: Logger;
+}
+
+const STOP_MS = 1_000;
+/** Nodes running 0.2.0 maintain the legacy index as the consumer `search`, and divide all shards among themselves. */
+const CONSUMER = 'search-filters';
+
+export class Search implements SearchPort, SearchHandlers {
+  readonly #tables: SearchTables;
+  readonly #positions: SharedPositions;
+  readonly #indexer: SearchIndexer;
+  readonly #follower: JournalFollower;
+  readonly #upgrade: IndexUpgrade;
+  readonly #shards: number;
+  readonly #way: GiveWay;
+  /** True if this worker's assigned shards or positions differ from the ones it is currently processing. */
+  #isUnsettled = false;
+  #prepared: Promise<void> | undefined;
+
+  /** Starts indexing on construction. */
+  constructor({ target, secret, broker, shards, worker, isHelper, rows, log }: SearchParts) {
+    // One connection writes to the index. The others serve user queries.
+    const database = new Database({ target, poolMax: 4 });
+    this.#tables = new SearchTables(database);
+    this.#positions = new SharedPositions({
+      database,
+      consumer: CONSUMER,
+      worker,
+      isHelper,
+      shards,
+    });
+    const key = hkdfSync('sha256', secret, '', 'parley.search.stems.v1', 32);
+    const hashes = new TokenHashes(new Uint8Array(key));
+    const journal = broker.standing;
+    const builder = new PartBuilder(journal, hashes);
+    this.#shards = shards;
+    this.#upgrade = new IndexUpgrade({
+      ...{ builder, hashes, shards },
+      tables: this.#tables,
+      legacy: new LegacyIndex(database, hashes),
+      heldShards: () => this.#follower.shards,
+      areNodesUpgraded: () => areNodesUpgraded(broker),
+      rest: (workedMs) => this.#rest(workedMs),
+      clock: REAL_CLOCK,
+    });
+    const cores = availableParallelism();
+    this.#way = new GiveWay({ rows, cores, clock: REAL_CLOCK, timers: REAL_TIMERS });
+    this.#indexer = new SearchIndexer({
+      tables: this.#tables,
+      journal,
+      builder,
+      upgrade: () => this.#advanceUpgrade(),
+      forget: (shard) => this.#positions.forget(shard),
+      rest: (workedMs) => this.#rest(workedMs),
+      isCalm: () => this.#follower.isCalm,
+      clock: REAL_CLOCK,
+    });
+    this.#follower = new JournalFollower({
+      name: 'the index of messages',
+      journal,
+      positions: this.#followerPositions(),
+      consumer: this.#indexer,
+      clock: REAL_CLOCK,
+      timers: REAL_TIMERS,
+      log,
+    });
+    this.#follower.start();
+  }
+
+  #followerPositions(): Positions {
+    return {
+      prepare: async () => {
+        await this.#prepare();
+        await this.#positions.prepare();
+      },
+      hold: () => this.#positions.hold(),
+      holdAsBefore: () => this.#positions.holdAsBefore(),
+      save: (positions) => this.#positions.save(positions),
+      keep: () => this.#renewLeases(),
+      release: () => this.#positions.release(),
+    };
+  }
+
+  async #renewLeases(): Promise<void> {
+    await this.#positions.keep();
+    this.#isUnsettled = !(await this.#positions.isSettled(this.#follower.shards.length));
+  }
+
+  /** A throttled step can outlast a lease, and the follower renews leases only while it delivers changes. */
+  #advanceUpgrade(): Promise<boolean> {
+    const renewal = REAL_TIMERS.every(RENEW_MS, () => {
+      this.#renewLeases().catch(() => undefined);
+    });
+    return this.#upgrade.advance().finally(() => renewal.cancel());
+  }
+
+  async stop(): Promise<void> {
+    this.#way.stop();
+    await Promise.race([this.#follower.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  async findParts(wanted: WantedParts): Promise<readonly SearchPart[]> {
+    await this.#prepare();
+    return this.#upgrade.find(wanted.query, wanted.labels, wanted);
+  }
+
+  readonly getSearch: SearchHandlers['getSearch'] = async () => {
+    await this.#prepare();
+    const { shards, shardsWhole } = await this.#positions.walked();
+    const backfilled = this.#shards - (await this.#tables.shardsToBackfill(this.#shards));
+    return {
+      ...(await this.#tables.size()),
+      shards,
+      shardsWhole: Math.min(shardsWhole, backfilled),
+    };
+  };
+
+  /** Clears the index. The workers then reindex all conversations. */
+  readonly rebuildSearch: SearchHandlers['rebuildSearch'] = async () => {
+    await this.#prepare();
+    // Reset the positions before clearing, so that a crash cannot leave an empty index that is marked complete. Reset
+    // them again afterwards, because a scan that started in between found nothing to index.
+    await this.#positions.forget();
+    await this.#tables.clear();
+    await this.#positions.forget();
+    return {};
+  };
+
+  metrics(): readonly MetricSample[] {
+    const { lagMs } = this.#indexer;
+    if (lagMs === undefined || this.#follower.shards.length === 0) return [];
+    const lag = 'Search indexing lag for the shards of this node';
+    const rested = 'Time that search indexing was throttled in favor of sends';
+    return [
+      gauge('parley_search_lag_seconds', lag, lagMs / 1000),
+      counter('parley_search_gave_way_seconds_total', rested, this.#way.restedMs / 1000),
+    ];
+  }
+
+  /** A backlog can take hours and must not block a shutdown, a rebuild or a new worker. Data already indexed is kept. */
+  async #rest(workedMs: number): Promise<void> {
+    await this.#way.rest(workedMs);
+    if (!this.#isUnsettled && !this.#follower.isStopped) return;
+    this.#isUnsettled = false;
+    throw new NotHeld('the shards of this worker change');
+  }
+
+  /** A failure is not cached, so the next call retries. */
+  #prepare(): Promise<void> {
+    this.#prepared ??= this.#tables.prepare().catch((thrown: unknown) => {
+      this.#prepared = undefined;
+      throw thrown instanceof ParleyError
+        ? thrown
+        : new ParleyError(
+            'BACKEND_UNAVAILABLE',
+            'the index of messages cannot be reached',
+            {},
+            { cause: thrown },
+          );
+    });
+    return this.#prepared;
+  }
+}
+
+/** The first shard reaches this level only after every node has finished the upgrade. */
+function areNodesUpgraded(broker: BrokerReader): Promise<boolean> {
+  return broker.mustKnow(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import { describe, it } from 'mocha';
+import { ParleyError } from '../../core/errors.ts';
+import { SILENT } from '../../core/observe.ts';
+import { VirtualTime } from '../../core/testing/virtual-time.ts';
+import type { ShownMessage } from '../../gateways/api/routine.ts';
+import type { PublicAnswer, PublicRequest } from '../outside/public-fetch.ts';
+import { Secret } from '../system/secret.ts';
+import { SendHook } from './send-hook.ts';
+
+const MESSAGE: ShownMessage = {
+  kind: 'message',
+  conversationId: 'cnv_a',
+  senderUserId: 'usr_a',
+  clientMessageId: '0f3c',
+  text: 'hi',
+  fallback: '',
+  links: [],
+  attachments: [],
+};
+
+class Rules {
+  readonly asked: PublicRequest[] = [];
+  answer: () => Partial<PublicAnswer> = () => ({});
+  readonly time = new VirtualTime();
+
+  hook(unanswered: 'send' | 'refuse' = 'send'): SendHook {
+    return new SendHook({
+      ...{ url: 'https://rules.example', secret: new Secret('a secret of the operator') },
+      ...{ unanswered, clock: this.time, log: SILENT },
+      fetch: async (request) => {
+        this.asked.push(request);
+        const answer = { url: '', status: 200, headers: {}, body: Buffer.from(''), isCut: false };
+        return { ...answer, ...this.answer() };
+      },
+    });
+  }
+
+  says(json: object): void {
+    this.answer = () => ({ body: Buffer.from(JSON.stringify(json)) });
+  }
+}
+
+describe('the send hook', () => {
+  it('receives each message with a signature, and its decision is applied', async () => {
+    const rules = new Rules();
+    const hook = rules.hook();
+    assert.deepEqual(await hook.judge(MESSAGE), { is: 'allow' });
+    rules.says({ action: 'refuse', text: 'no' });
+    assert.deepEqual(await hook.judge(MESSAGE), { is: 'refuse', text: 'no' });
+    rules.says({ action: 'change', text: 'ho' });
+    assert.deepEqual(await hook.judge(MESSAGE), { is: 'change', text: 'ho' });
+    const [{ headers = {}, body = '', deadlineMs } = {} as PublicRequest] = rules.asked;
+    assert.equal(deadlineMs, 300);
+    assert.equal((JSON.parse(String(body)) as { text: string }).text, 'hi');
+    const signed = `0f3c.${headers['webhook-timestamp']}.${String(body)}`;
+    const mac = createHmac('sha256', 'a secret of the operator').update(signed).digest('base64');
+    assert.equal(headers['webhook-signature'], `v1,${mac}`);
+  });
+
+  it('is skipped for a minute after three unanswered calls, and messages are still sent', async () => {
+    const rules = new Rules();
+    const hook = rules.hook();
+    rules.answer = () => {
+      throw new ParleyError('DEADLINE', 'no answer');
+    };
+    for (let i = 0; i < 5; i++) assert.deepEqual(await hook.judge(MESSAGE), { is: 'allow' });
+    assert.equal(rules.asked.length, 3);
+    const paused = (): unknown =>
+      hook.metrics().find(({ name }) => name === 'parley_send_hook_paused')?.value;
+    assert.equal(paused(), 1);
+    rules.time.pass(60_000);
+    rules.says({ action: 'refuse' });
+    assert.deepEqual(await hook.judge(MESSAGE), { is: 'refuse', text: '' });
+    assert.equal(paused(), 0);
+  });
+
+  it('is still called after it returns errors, because users could craft messages that cause them', async () => {
+    const rules = new Rules();
+    const hook = rules.hook();
+    rules.answer = () => ({ status: 500 });
+    for (let i = 0; i < 5; i++) assert.deepEqual(await hook.judge(MESSAGE), { is: 'allow' });
+    rules.says({ action: 'refuse', text: 'no' });
+    assert.deepEqual(await hook.judge(MESSAGE), { is: 'refuse', text: 'no' });
+  });
+
+  it('blocks messages that get no decision if the operator configures that', async () => {
+    const rules = new Rules();
+    rules.answer = () => ({ status: 500 });
+    const verdict = await rules.hook('refuse').judge(MESSAGE);
+    assert.equal(verdict.is, 'later');
+  });
+});

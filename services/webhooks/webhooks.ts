@@ -1,0 +1,135 @@
+/** A node's webhook service (services/webhooks): its share of deliveries, and the operator API. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ParleyError } from '../../core/errors.ts';
+import type { Logger, MetricSample } from '../../core/observe.ts';
+import type { Fields } from '../../proto/codec.ts';
+import type * as pb from '../../proto/gen/parley/admin/v1/admin_pb.ts';
+import { SharedPositions } from '../consumers/shared-positions.ts';
+import type { Topics } from '../events/topics.ts';
+import { Database } from '../database/database.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import type { KeyWrap } from '../identity/ports.ts';
+import { REAL_NETWORK } from '../outside/public-address.ts';
+import { PublicFetch } from '../outside/public-fetch.ts';
+import type { Webhook } from './contract.ts';
+import { WebhookDesk } from './webhook-desk.ts';
+import { WebhookPost } from './webhook-post.ts';
+import { WebhookTables } from './webhook-tables.ts';
+import { SLOTS, WebhookWorker } from './webhook-worker.ts';
+import type { WebhookHandlers } from '../../server/admin/admin-service.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
+
+interface WebhooksParts {
+  readonly target: DatabaseTarget;
+  readonly keyWrap: KeyWrap;
+  readonly topics: Topics;
+  readonly allowsPrivate: boolean;
+  /** A cluster-wide unique name for this node. */
+  readonly worker: string;
+  /** If true, this node sends webhooks only when no dedicated node is available. */
+  readonly isHelper: boolean;
+  readonly log: Logger;
+}
+
+const STOP_MS = 1_000;
+
+export class Webhooks implements WebhookHandlers {
+  readonly #tables: WebhookTables;
+  readonly #outside: PublicFetch;
+  readonly #desk: WebhookDesk;
+  readonly #worker: WebhookWorker;
+  #prepared: Promise<void> | undefined;
+
+  /** Starts sending on construction. */
+  constructor({ target, keyWrap, topics, allowsPrivate, worker, isHelper, log }: WebhooksParts) {
+    const database = new Database({ target, poolMax: 3 });
+    const rules = { ...REAL_NETWORK, allowsPrivate, setting: 'PARLEY_WEBHOOK_PRIVATE' };
+    this.#tables = new WebhookTables(database, keyWrap);
+    this.#outside = new PublicFetch(rules);
+    const post = new WebhookPost({ outside: this.#outside, clock: REAL_CLOCK });
+    const shared = { topics, post, clock: REAL_CLOCK };
+    this.#desk = new WebhookDesk({ ...shared, tables: this.#tables, rules });
+    this.#worker = new WebhookWorker({
+      ...shared,
+      ledger: this.#tables,
+      positions: new SharedPositions({
+        ...{ database, consumer: 'webhooks', worker, isHelper },
+        shards: SLOTS,
+      }),
+      ...{ timers: REAL_TIMERS, random: REAL_RANDOM, log },
+    });
+    this.#worker.start();
+  }
+
+  async stop(): Promise<void> {
+    const ended = this.#worker.stop();
+    await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
+    // In-flight requests fail now, and their events are redelivered later.
+    this.#outside.stop();
+    await Promise.race([ended, sleep(STOP_MS, undefined, { ref: false })]);
+    await Promise.race([this.#tables.stop(), sleep(STOP_MS, undefined, { ref: false })]);
+  }
+
+  metrics(): readonly MetricSample[] {
+    return this.#worker.metrics();
+  }
+
+  readonly addWebhook: WebhookHandlers['addWebhook'] = async (request) => {
+    const { webhook, secret } = await (await this.#open()).add(request);
+    return { webhook: shapeOf(webhook), secret };
+  };
+
+  readonly listWebhooks: WebhookHandlers['listWebhooks'] = async () => ({
+    webhooks: (await (await this.#open()).list()).map(shapeOf),
+  });
+
+  readonly removeWebhook: WebhookHandlers['removeWebhook'] = async ({ webhookId }) =>
+    shapeOf(await (await this.#open()).remove(webhookId));
+
+  readonly testWebhook: WebhookHandlers['testWebhook'] = async ({ webhookId }) => {
+    const { isTaken, text, tookMs } = await (await this.#open()).test(webhookId);
+    return { taken: isTaken, answer: text, tookMs };
+  };
+
+  readonly rotateWebhook: WebhookHandlers['rotateWebhook'] = async ({ webhookId }) =>
+    (await this.#open()).rotate(webhookId);
+
+  readonly resumeWebhook: WebhookHandlers['resumeWebhook'] = async ({ webhookId }) => {
+    const { webhook, changed } = await (await this.#open()).resume(webhookId);
+    return { webhook: shapeOf(webhook), changed };
+  };
+
+  readonly listWebhookDeliveries: WebhookHandlers['listWebhookDeliveries'] = async (wanted) =>
+    (await this.#open()).deliveries(wanted);
+
+  readonly replayWebhook: WebhookHandlers['replayWebhook'] = async (asked) => {
+    const { webhookId, eventId, sinceTimeMs } = asked;
+    return { deliveries: await (await this.#open()).replay(webhookId, eventId, sinceTimeMs) };
+  };
+
+  /** A failure is not cached, so the next call retries. */
+  async #open(): Promise<WebhookDesk> {
+    this.#prepared ??= this.#tables.prepare().catch((thrown: unknown) => {
+      this.#prepared = undefined;
+      throw thrown instanceof ParleyError
+        ? thrown
+        : new ParleyError(
+            'BACKEND_UNAVAILABLE',
+            'no webhooks at the moment',
+            {},
+            { cause: thrown },
+          );
+    });
+    await this.#prepared;
+    return this.#desk;
+  }
+}
+
+function shapeOf(webhook: Webhook): Fields<pb.Webhook> {
+  const { id: webhookId, url, topics, createTimeMs, pauseReason } = webhook;
+  return {
+    ...{ webhookId, url, topics, createTimeMs, pauseReason },
+    failingTimeMs: webhook.failingSinceMs ?? 0,
+    pauseTimeMs: webhook.pausedMs ?? 0,
+  };
+}
