@@ -15,6 +15,7 @@ import { createLogger } from '../server/monitoring/log.ts';
 import { ask, settingsOf, tell, withJson, type JsonOption } from './asking.ts';
 import { counted, momentOf, out, say, sizeOf, table } from './output.ts';
 import { Progress } from './progress.ts';
+import type { BackupNode } from '../services/backup/backup-node.ts';
 
 const EXIT_FAILED = 1;
 const MB = 1e6;
@@ -97,7 +98,7 @@ function done(command: Command, given: string, act: 'make' | 'test'): Promise<Do
 }
 
 async function doneHere(command: Command, given: string, act: 'make' | 'test'): Promise<Done> {
-  const { config, backups } = await opened(command, given);
+  const { config, node, backups } = await opened(command, given);
   const { shapeOf } = await import('../services/backup/backup-work.ts');
   const bar = new Bar();
   const progress = bar.show;
@@ -108,11 +109,11 @@ async function doneHere(command: Command, given: string, act: 'make' | 'test'): 
   };
   if (act === 'make') {
     const { makeBackup } = await import('../services/backup/make-backup.ts');
-    return shaped(await makeBackup({ config, backups, progress }));
+    return shaped(await makeBackup({ node, backups, progress }));
   }
   const { testBackup } = await import('../services/backup/test-backup.ts');
   const log = createLogger(config.logLevel, 'backup');
-  const { backup, test: tested } = await testBackup({ config, backups, log, progress });
+  const { backup, test: tested } = await testBackup({ node, backups, log, progress });
   return shaped(backup, tested);
 }
 
@@ -155,7 +156,11 @@ async function listed(
   }
   const { openBackups } = await import('../services/backup/open-backups.ts');
   const { shapeOf } = await import('../services/backup/backup-work.ts');
-  const backups = await openBackups(settingsOf(command), given, false);
+  const backups = await openBackups(
+    { config: settingsOf(command), env: process.env },
+    given,
+    false,
+  );
   const { backups: found, damaged } = await backups.all();
   for (const name of damaged) say(`${backups.label}/${name} is damaged or has been modified.`);
   const codec = codecOf(BackupSchema);
@@ -179,12 +184,12 @@ export function restoreCommand(): Command {
       momentIn,
     );
   return withJson(command).action(async (place: string, options: RestoreOptions) => {
-    const { config, backups } = await opened(command, place);
+    const { config, node, backups } = await opened(command, place);
     const { restoreBackup } = await import('../services/backup/restore.ts');
     const bar = new Bar();
     const log = createLogger(config.logLevel, 'restore');
     const restored = await restoreBackup({
-      config,
+      node,
       backups,
       atMs: options.at,
       log,
@@ -214,12 +219,14 @@ export function restoreCommand(): Command {
 async function opened(
   command: Command,
   place: string,
-): Promise<{ readonly config: Config; readonly backups: BackupStore }> {
+): Promise<{ readonly config: Config; readonly node: BackupNode; readonly backups: BackupStore }> {
   const config = settingsOf(command);
   const { openBackups } = await import('../services/backup/open-backups.ts');
   // Lower the priority so that user traffic comes first.
   setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
-  return { config, backups: await openBackups(config, place) };
+  const backups = await openBackups({ config, env: process.env }, place);
+  const { createBackupNode } = await import('../server/workers/backup-node.ts');
+  return { config, node: createBackupNode(config), backups };
 }
 
 function testInWords(tested: Plain<pb.BackupTest> | undefined): string {

@@ -34,7 +34,7 @@ import { keepLevel, openCluster, type Cluster } from './storage/cluster.ts';
 import { ClusterLinks } from './cluster/cluster-links.ts';
 import { hasRole, type ConfigOrigins } from './config/config.ts';
 import type { Config } from './config/config-table.ts';
-import { Backups } from '../services/backup/backups.ts';
+import type { Backups } from '../services/backup/backups.ts';
 import { both } from './both.ts';
 import { takeDataDirectory, type DataDirectory } from './storage/data-directory.ts';
 import { GatewayLinks } from './links/gateway-links.ts';
@@ -62,6 +62,7 @@ import { withLevel } from './cluster/upgrade.ts';
 import { checkUsedParts, recordUsedParts } from './storage/used-parts.ts';
 import { addressesOf, type Addresses } from './threads/web-socket-url.ts';
 import { Workers } from './workers/workers.ts';
+import { createBackups } from './workers/backups.ts';
 
 export interface NodeParts {
   readonly config: Config;
@@ -395,7 +396,7 @@ export class ParleyNode {
       log,
     });
     const stores = (): Promise<Stores> => this.#newStores(cluster);
-    this.#backups = new Backups({ ...this.#parts, cluster, store: this.#store.calls, stores });
+    this.#backups = createBackups({ ...this.#parts, cluster, store: this.#store.calls, stores });
     return this.#store.calls;
   }
 

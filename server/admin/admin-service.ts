@@ -10,9 +10,16 @@ import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
 import type { GroupHandlers } from './groups.ts';
 import { auditHandlers } from './audit-service.ts';
 import { peopleHandlers } from './people-service.ts';
-import { ofPrivacy, type PrivacyWork } from './privacy-service.ts';
+import { ofPrivacy } from './privacy-service.ts';
 import { settingsHandlers, type SettingsServiceParts } from './settings-service.ts';
 import { signInHandlers } from './sign-in-service.ts';
+import type { ProjectionHandlers } from '../../services/projections/projections.ts';
+import type { SearchHandlers } from '../../services/search/search.ts';
+import type { WebhookHandlers } from '../../services/webhooks/webhooks.ts';
+import type { BackupHandlers } from '../../services/backup/backups.ts';
+import type { PushHandlers } from '../../services/push/push.ts';
+import type { HistoryHandlers } from '../../services/history/history.ts';
+import type { PrivacyWork } from '../../services/privacy/contract.ts';
 
 export interface AdminServiceParts {
   /** Both reject while the accounts are unavailable. */
@@ -67,52 +74,6 @@ export type ClusterHandlers = Pick<
 
 /** These handlers do not modify any node. A node can only be changed through its own settings. */
 export type MemberHandlers = Pick<AdminHandlers, 'addNode' | 'removeNode'>;
-
-export type ProjectionHandlers = Pick<AdminHandlers, 'getProjections' | 'rebuildProjections'>;
-
-export type SearchHandlers = Pick<AdminHandlers, 'getSearch' | 'rebuildSearch'>;
-
-export type WebhookHandlers = Pick<
-  AdminHandlers,
-  | 'addWebhook'
-  | 'listWebhooks'
-  | 'removeWebhook'
-  | 'testWebhook'
-  | 'rotateWebhook'
-  | 'resumeWebhook'
-  | 'listWebhookDeliveries'
-  | 'replayWebhook'
->;
-
-export type ImportHandlers = Pick<
-  AdminHandlers,
-  'importConversation' | 'importRows' | 'importFile' | 'endImport'
->;
-
-export type HeldNames = Administration['privacy']['heldNames'];
-
-export interface HistoryHandlers extends ImportHandlers, Pick<AdminHandlers, 'readExport'> {
-  /** `gone` returns the disabled accounts. */
-  startExport(
-    request: Parameters<AdminHandlers['startExport']>[0],
-    gone: () => Promise<ReadonlySet<string>>,
-    heldNames: HeldNames,
-  ): ReturnType<AdminHandlers['startExport']>;
-}
-
-export type BackupHandlers = Pick<
-  AdminHandlers,
-  | 'listBackups'
-  | 'startBackup'
-  | 'startBackupAt'
-  | 'getBackupWork'
-  | 'holdData'
-  | 'releaseData'
-  | 'listConversationIds'
-  | 'sumMessages'
->;
-
-export type PushHandlers = Pick<AdminHandlers, 'tracePush'>;
 
 export type TraceHandlers = Pick<AdminHandlers, 'traceMessage'>;
 

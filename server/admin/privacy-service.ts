@@ -6,14 +6,7 @@ import type { Administration } from '../../services/identity/administration.ts';
 import { isOnlyNameLeft, type ErasureRow } from '../../services/identity/erasure-store.ts';
 import type { HoldRow } from '../../services/identity/hold-store.ts';
 import type { AdminHandlers } from '../../services/admin/admin-calls.ts';
-
-/** The operations that require a running server. */
-export interface PrivacyWork {
-  /** Returns whether the current holds have reached all shards. */
-  settleHolds(): Promise<boolean>;
-  /** Returns false if the value was already set. */
-  keepMessages(conversationId: string, keepMs: number): Promise<boolean>;
-}
+import type { PrivacyWork } from '../../services/privacy/contract.ts';
 
 interface PrivacyServiceParts {
   readonly administration: () => Promise<Administration>;

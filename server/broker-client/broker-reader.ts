@@ -16,33 +16,25 @@ import { ConversationSchema, type Member, type Row } from '../../proto/gen/parle
 import * as link from '../../proto/gen/parley/broker/v1/link_pb.ts';
 import type { Journal } from '../../services/consumers/contract.ts';
 import type { ShardLogs } from '../../services/events/contract.ts';
-import type { BrokerJournal } from '../../services/projections/contract.ts';
 import type { StatusBoard } from '../../services/events/status-recorder.ts';
 import type { UserChats } from '../../services/bots/contract.ts';
 import type { Conversations } from '../../services/push/contract.ts';
 import { LeadersBoard } from './leaders-board.ts';
 import { MainStores } from './main-stores.ts';
+import type {
+  BrokerJournal,
+  BrokerQueries,
+  ConversationPages,
+  Page,
+} from '../../services/consumers/broker-queries.ts';
 
-type Page<Req, Res> = (
-  key: Uint8Array,
-  request: Fields<Req>,
-  user?: Uint8Array,
-) => Promise<Plain<Res>>;
-
-export interface ConversationPages {
-  readonly messages: Page<messages.ListMessagesRequest, messages.ListMessagesResponse>;
-  readonly rows: Page<messages.ListRowsRequest, messages.ListRowsResponse>;
-  readonly reactions: Page<messages.ListReactionsRequest, messages.ListReactionsResponse>;
-}
-
-export class BrokerReader {
+export class BrokerReader implements BrokerQueries {
   readonly #stores: Stores;
 
   constructor(stores: Stores) {
     this.#stores = stores;
   }
 
-  /** For imports and exports: pages of a conversation as a given user sees it, or the whole conversation if no user is given. */
   get pages(): ConversationPages {
     return {
       messages: this.#asker(
@@ -72,10 +64,6 @@ export class BrokerReader {
     );
   }
 
-  /**
-   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID in the
-   * shard that must support the level.
-   */
   async mustKnow(key: Uint8Array, level: number = FEATURE_LEVEL.imports): Promise<void> {
     const ask = this.#asker('Link.Level', link.LevelQuerySchema, link.LevelAnswerSchema);
     const conversation = key.slice();
@@ -84,7 +72,6 @@ export class BrokerReader {
     await ask(key, { conversationId: encodeId('cnv', conversation), level });
   }
 
-  /** Returns the conversations that the user is or was a member of. */
   async placesOf(user: Uint8Array): Promise<readonly Uint8Array[]> {
     const ask = this.#asker(
       'Link.Directory',
@@ -102,7 +89,6 @@ export class BrokerReader {
     return (await ask(conversation, { conversationId, userIds: [userId] })).members.length > 0;
   }
 
-  /** Returns the current members. */
   async membersOf(conversation: Uint8Array): Promise<readonly Plain<Member>[]> {
     const ask = this.#asker(
       'Conversations.ListMembers',
@@ -119,7 +105,6 @@ export class BrokerReader {
     }
   }
 
-  /** Yields the rows that were erased while under a hold, page by page. */
   async *heldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>> {
     const ask = this.#asker('Link.Held', link.HeldQuerySchema, link.HeldAnswerSchema);
     for (let above = 0; ; ) {
@@ -131,7 +116,6 @@ export class BrokerReader {
     }
   }
 
-  /** Queries for the current state of conversations, for readers that keep their own copy. */
   get standing(): BrokerJournal {
     const standing = this.#asker(
       'Link.Standing',

@@ -3,6 +3,9 @@ import { constants } from 'node:os';
 import { choice, integer, live, path, site, text, type EntryOf } from './config-entry.ts';
 import type { Secret } from '../../services/system/secret.ts';
 import { DAY, GIB } from '../../core/units.ts';
+import { hkdfSync } from 'node:crypto';
+import { join } from 'node:path';
+import type { DirectorySlice } from '../../services/media/file-directory.ts';
 
 export interface MediaConfig {
   readonly mediaDir: string;
@@ -91,4 +94,25 @@ export function takesFiles(
   const hasPlace =
     !config.mediaS3Url.isEmpty() || config.mediaDir !== '' || config.clusterNodes.length === 0;
   return config.mediaTypes.length > 0 && hasPlace;
+}
+
+/** Returns the origins, other than this server, that clients upload files to and download files from. */
+export function fileOrigins({ mediaS3Url, mediaCdnUrl }: MediaConfig): readonly string[] {
+  const urls = [mediaS3Url.isEmpty() ? '' : mediaS3Url.reveal(), mediaCdnUrl];
+  return urls.filter((url) => url !== '').map((url) => new URL(url).origin);
+}
+
+/** Returns undefined if files are stored elsewhere or uploads are disabled. */
+export function directorySlice(
+  config: MediaConfig & { readonly dataDir: string; readonly clusterNodes: readonly string[] },
+  secret: Uint8Array,
+): DirectorySlice | undefined {
+  if (!takesFiles(config) || !config.mediaS3Url.isEmpty()) return undefined;
+  const derived = (what: string): Uint8Array =>
+    new Uint8Array(hkdfSync('sha256', secret, '', `parley.media.${what}.v1`, 32));
+  return {
+    directory: config.mediaDir || join(config.dataDir, 'media'),
+    secret: derived('files'),
+    linkKey: derived('links'),
+  };
 }

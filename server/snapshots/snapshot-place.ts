@@ -10,6 +10,7 @@ import { placeOf } from '../../services/backup/place-of.ts';
 import type { Config } from '../config/config-table.ts';
 import { secretWrap } from '../storage/key-wrap.ts';
 import { KeptCluster } from './kept-cluster.ts';
+import { SNAPSHOT_FOLDER } from '../../services/backup/contract.ts';
 
 /** Plain data, so that it can be posted to a thread. */
 export interface SnapshotSlice {
@@ -19,8 +20,6 @@ export interface SnapshotSlice {
   readonly bytesMin: number;
   readonly keptMs: number;
 }
-
-export const SNAPSHOT_FOLDER = 'snapshots';
 
 export function snapshotSlice(config: Config): SnapshotSlice {
   const { mediaS3Url, mediaDir, dataDir, clusterNodes } = config;

@@ -33,12 +33,7 @@ import { MessagePortLink } from '../links/message-port-link.ts';
 import type { LiveConnection } from '../../services/push/live-people.ts';
 import { createLogger, type LogLevel } from '../monitoring/log.ts';
 import { CUT_OFF } from '../monitoring/ops-page.ts';
-import {
-  REAL_CLOCK,
-  REAL_RANDOM,
-  REAL_TIMERS,
-  THREAD_LOOP,
-} from '../../services/system/real-time.ts';
+import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { RedisCounts } from '../redis/redis-counts.ts';
 import { RedisPresence } from '../redis/redis-presence.ts';
 import type { TopicCalls } from '../../services/events/contract.ts';
@@ -48,6 +43,7 @@ import { threadTime } from '../monitoring/thread-time.ts';
 import { startTelemetry } from '../monitoring/telemetry.ts';
 import { LocalVerifier } from '../accounts/token-verifier.ts';
 import { Edge, originsOf, type EdgeSettings, type GatewayPorts } from './edge.ts';
+import { THREAD_LOOP } from './thread-loop.ts';
 
 export interface GatewayThreadOptions extends EdgeSettings {
   readonly name: string;

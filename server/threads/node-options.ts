@@ -9,10 +9,10 @@ import { identityOf, type Cluster } from '../storage/cluster.ts';
 import { brokerNodes } from '../config/config.ts';
 import { connectionSlice, edgeSlice, offeredFeatures } from '../config/config-slices.ts';
 import type { Config } from '../config/config-table.ts';
-import { directorySlice, fileOrigins } from '../../services/media/file-directory.ts';
 import { snapshotSlice } from '../snapshots/snapshot-place.ts';
 import type { GatewayThreadOptions } from './gateway-thread.ts';
 import type { StoreThreadOptions } from './store-thread.ts';
+import { fileOrigins, directorySlice } from '../config/media-settings.ts';
 
 interface StoreParts {
   readonly config: Config;

@@ -17,11 +17,12 @@ import type * as pb from '../../proto/gen/parley/admin/v1/trace_pb.ts';
 import type { Message, Receipt } from '../../proto/gen/parley/v1/types_pb.ts';
 import type { IdentityService } from '../../services/identity/contract.ts';
 import type { LivePeople } from '../../services/push/contract.ts';
-import type { PushHandlers, TraceHandlers } from '../admin/admin-service.ts';
+import type { TraceHandlers } from '../admin/admin-service.ts';
 import type { BrokerReader } from '../broker-client/broker-reader.ts';
 import { NOBODY } from '../../services/identity/nobody.ts';
 import { findMessage } from './message-place.ts';
 import { hopsOf, recipientOf, type NodeAnswer, type PushedTo } from './traced-hops.ts';
+import type { PushHandlers } from '../../services/push/push.ts';
 
 interface MessageTraceParts {
   readonly broker: BrokerReader;

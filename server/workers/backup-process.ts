@@ -8,6 +8,7 @@ import { makeBackup } from '../../services/backup/make-backup.ts';
 import { openBackups } from '../../services/backup/open-backups.ts';
 import { progressInto } from '../../services/backup/told-progress.ts';
 import { testBackup } from '../../services/backup/test-backup.ts';
+import { createBackupNode } from './backup-node.ts';
 
 async function outcomeOf({ act, place, lastPlace, settings }: BackupJob): Promise<BackupOutcome> {
   const { config } = loadConfig({
@@ -16,17 +17,18 @@ async function outcomeOf({ act, place, lastPlace, settings }: BackupJob): Promis
     workingDir: process.cwd(),
     readText: (path) => readFileSync(path, 'utf8'),
   });
-  const backups = await openBackups(config, place);
+  const node = createBackupNode(config);
+  const backups = await openBackups({ config, env: process.env }, place);
   const { label } = backups;
   const progress = progressInto(config.dataDir);
   if (act === 'make') {
     const backup = shown(
-      await makeBackup({ config, backups, isKnown: lastPlace === label, progress }),
+      await makeBackup({ node, backups, isKnown: lastPlace === label, progress }),
     );
     return { is: 'made', backup, label };
   }
   const log = createLogger('error', 'backup');
-  const { backup, test } = await testBackup({ config, backups, log, progress });
+  const { backup, test } = await testBackup({ node, backups, log, progress });
   return { is: 'tested', backup: shown(backup), test, label };
 }
 

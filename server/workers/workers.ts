@@ -15,7 +15,7 @@ import { databaseOf } from '../accounts/accounts.ts';
 import { Groups } from '../admin/groups.ts';
 import { Bots } from '../../services/bots/bots.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
-import type { Cluster } from '../storage/cluster.ts';
+import { type Cluster, identityOf } from '../storage/cluster.ts';
 import { offeredFeatures } from '../config/config-slices.ts';
 import { clusterAddresses, hasRole } from '../config/config.ts';
 import type { Config } from '../config/config-table.ts';
@@ -35,6 +35,7 @@ import { type SendHook, sendHookOf } from '../../services/webhooks/send-hook.ts'
 import { ServiceTopics } from '../../services/events/topic-service.ts';
 import { MessageTrace } from '../trace/message-trace.ts';
 import { Webhooks } from '../../services/webhooks/webhooks.ts';
+import { sendingParts } from '../broker-client/sending-parts.ts';
 
 export interface WorkersParts {
   readonly config: Config;
@@ -86,7 +87,15 @@ export class Workers {
     const worker = `node ${config.nodeId} of ${encodeUuid(cluster.clusterId)}`;
     const broker = new BrokerReader(stores);
     this.topics = new ServiceTopics({ target, broker, shards, identity, worker, log });
-    this.history = new History({ ...parts, target, broker });
+    this.history = new History({
+      ...parts,
+      target,
+      broker,
+      shards,
+      server: identityOf(cluster),
+      surroundings: sendingParts(config, cluster),
+      secret: parts.secret ?? cluster.hashKey,
+    });
     this.groups = new Groups({ broker, shards, identity, clock: REAL_CLOCK });
     this.privacy = new Privacy({ ...parts, target, broker });
     if (config.projections === 'on')

@@ -1,13 +1,9 @@
 /** Runs the process that creates or tests a backup, and tracks its progress. Only one such process runs at a time. */
 import { constants } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { ParleyError, toParleyError } from '../../core/errors.ts';
-import { threadFile } from '../../core/thread-file.ts';
 import type { Fields } from '../../proto/codec.ts';
 import type * as pb from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import type { Backup, BackupTest } from './contract.ts';
-import { envNameOf, settingsIn } from '../../server/config/config.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { linesOf } from '../system/launched.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { DAY } from '../../core/units.ts';
@@ -16,9 +12,15 @@ import { clearLeftOver } from './open-backups.ts';
 import { tellBusy } from './told-busy.ts';
 import { progressIn } from './told-progress.ts';
 
-const PROGRAM = fileURLToPath(threadFile('./backup-process', import.meta.url));
 /** Enough for a large server's file list and the conversations being compared. */
 const HEAP_MB = 1024;
+
+export interface BackupProcess {
+  /** The path of the program that runs a job. */
+  readonly path: string;
+  /** Returns the settings and other environment variables that the program needs. */
+  readonly inherited: () => Pick<BackupJob, 'settings' | 'environment'>;
+}
 
 interface BackupOrder {
   /** A location in the format of PARLEY_BACKUP_TO, or '' to use that setting. */
@@ -30,14 +32,16 @@ interface BackupOrder {
 }
 
 export class BackupWork {
-  readonly #config: Config;
+  readonly #dataDir: string;
+  readonly #process: BackupProcess;
   readonly #rows: () => Promise<number>;
   #running: BackupJob['act'] | undefined;
   #last: BackupOutcome | undefined;
 
   /** `rows` returns the number of rows that the node's store has appended so far. */
-  constructor(config: Config, rows: () => Promise<number>) {
-    this.#config = config;
+  constructor(dataDir: string, backupProcess: BackupProcess, rows: () => Promise<number>) {
+    this.#dataDir = dataDir;
+    this.#process = backupProcess;
     this.#rows = rows;
   }
 
@@ -58,7 +62,7 @@ export class BackupWork {
   }
 
   told(): Fields<pb.BackupWork> {
-    if (this.#running !== undefined) return { running: true, ...progressIn(this.#config.dataDir) };
+    if (this.#running !== undefined) return { running: true, ...progressIn(this.#dataDir) };
     const last = this.#last;
     if (last === undefined) return {};
     if (last.is === 'failed') return { fault: last.why };
@@ -67,7 +71,7 @@ export class BackupWork {
   }
 
   async #run(act: BackupJob['act'], order: BackupOrder): Promise<BackupOutcome> {
-    const { dataDir } = this.#config;
+    const dataDir = this.#dataDir;
     const end = tellBusy({ dataDir, rows: this.#rows, clock: REAL_CLOCK, timers: REAL_TIMERS });
     const outcome = await this.#outcomeOf(act, order);
     await end();
@@ -82,18 +86,15 @@ export class BackupWork {
     { place, lastPlace = '', isAwaited }: BackupOrder,
   ): Promise<BackupOutcome> {
     const { PRIORITY_NORMAL, PRIORITY_BELOW_NORMAL } = constants.priority;
-    const settings = [...settingsIn(this.#config)];
-    const environment = Object.entries(process.env).filter(([name]) => !name.startsWith('PARLEY_'));
     const job: BackupJob = {
       act,
       place,
       lastPlace,
-      settings: Object.fromEntries(settings.map(([name, text]) => [envNameOf(name), text])),
-      environment: Object.fromEntries(environment),
+      ...this.#process.inherited(),
     };
     try {
       const lines = await linesOf({
-        path: PROGRAM,
+        path: this.#process.path,
         input: JSON.stringify(job),
         msMax: DAY,
         heapMb: HEAP_MB,

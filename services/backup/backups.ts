@@ -8,29 +8,48 @@ import { join } from 'node:path';
 import { ParleyError } from '../../core/errors.ts';
 import { SEQUENCE_MAX, rawIdsIn } from '../../core/ids.ts';
 import { gauge, type Logger, type MetricSample } from '../../core/observe.ts';
-import type { Stores } from '../../gateways/stores.ts';
 import type { Backup, BackupTest } from './contract.ts';
-import type { BackupHandlers } from '../../server/admin/admin-service.ts';
-import { BrokerReader } from '../../server/broker-client/broker-reader.ts';
-import type { Cluster } from '../../server/storage/cluster.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import type { StoreCalls } from '../../server/threads/store-thread.ts';
 import { DAY, MINUTE } from '../../core/units.ts';
 import { writeWhole } from '../system/whole-file.ts';
 import type { BackupJob, BackupOutcome } from './backup-job.ts';
-import { BackupWork, shapeOf } from './backup-work.ts';
+import { BackupWork, shapeOf, type BackupProcess } from './backup-work.ts';
 import { idsAfter, mustBeFew, sumsOf } from './conversation-sums.ts';
 import { STORE } from './data-files.ts';
 import { heldFolder } from './held-data.ts';
 import { clearLeftOver, openBackups } from './open-backups.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { BrokerJournal } from '../consumers/broker-queries.ts';
+import type { BackupSettings } from './backup-node.ts';
+
+export type BackupHandlers = Pick<
+  AdminHandlers,
+  | 'listBackups'
+  | 'startBackup'
+  | 'startBackupAt'
+  | 'getBackupWork'
+  | 'holdData'
+  | 'releaseData'
+  | 'listConversationIds'
+  | 'sumMessages'
+>;
 
 interface BackupsParts {
-  readonly config: Config;
-  readonly cluster: Pick<Cluster, 'shards'>;
-  readonly store: Pick<StoreCalls, 'hold' | 'holdThrough' | 'rows'>;
+  readonly config: BackupSettings;
+  /** The environment, which may hold the credentials for a bucket. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly backupProcess: BackupProcess;
+  readonly cluster: { readonly shards: number };
+  readonly store: {
+    /** Creates a point-in-time copy of the store's files in another directory. */
+    hold(to: string): Promise<void>;
+    /** Waits for the given per-shard indexes, then adds the log segments created since `hold`. */
+    holdThrough(to: string, indexes: readonly number[]): Promise<void>;
+    /** Returns the number of rows appended since startup. */
+    rows(): Promise<number>;
+  };
   /** Created on first use. */
-  readonly stores: () => Promise<Stores>;
+  readonly journal: () => Promise<BrokerJournal>;
   readonly log: Logger;
 }
 
@@ -62,7 +81,9 @@ export class Backups implements BackupHandlers {
   constructor(parts: BackupsParts) {
     this.#parts = parts;
     this.#isOn = !parts.config.backupTo.isEmpty();
-    this.#work = new BackupWork(parts.config, () => parts.store.rows());
+    this.#work = new BackupWork(parts.config.dataDir, parts.backupProcess, () =>
+      parts.store.rows(),
+    );
     this.#known = knownIn(parts.config.dataDir);
   }
 
@@ -100,7 +121,7 @@ export class Backups implements BackupHandlers {
     const { config } = this.#parts;
     const { fault, triedMs } = this.#known;
     if (!this.#isOn) return {};
-    const backups = await openBackups(config, '');
+    const backups = await openBackups(this.#parts, '');
     const found = (await backups.all()).backups.toReversed();
     return {
       place: backups.label,
@@ -128,7 +149,7 @@ export class Backups implements BackupHandlers {
 
   readonly startBackupAt: BackupHandlers['startBackupAt'] = async ({ place, test }) => {
     // Reject an invalid location immediately.
-    await openBackups(this.#parts.config, place);
+    await openBackups(this.#parts, place);
     void this.#work.begin(test ? 'test' : 'make', { place, isAwaited: true }).ended;
     return {};
   };
@@ -153,12 +174,12 @@ export class Backups implements BackupHandlers {
   };
 
   readonly listConversationIds: BackupHandlers['listConversationIds'] = async ({ shard, after }) =>
-    idsAfter((await this.#reader()).standing, shard, after);
+    idsAfter(await this.#parts.journal(), shard, after);
 
   readonly sumMessages: BackupHandlers['sumMessages'] = async ({ conversations, through }) => {
     const ids = rawIdsIn(conversations);
     mustBeFew(ids);
-    const { standing } = await this.#reader();
+    const standing = await this.#parts.journal();
     return {
       conversations: await Promise.all(ids.map((id, i) => sumsOf(standing, id, through[i]))),
     };
@@ -170,10 +191,6 @@ export class Backups implements BackupHandlers {
     return test?.conversations === -1 ? test : undefined;
   }
 
-  async #reader(): Promise<BrokerReader> {
-    return new BrokerReader(await this.#parts.stores());
-  }
-
   /**
    * Returns, for each shard, the index up to which other nodes have acknowledged messages so far. A standalone node
    * already knows this, unless its logs are on an engine.
@@ -181,7 +198,7 @@ export class Backups implements BackupHandlers {
   async #reached({ shards }: BackupsParts['cluster']): Promise<readonly number[]> {
     const { clusterNodes, logUrl } = this.#parts.config;
     if (clusterNodes.length === 0 && logUrl.isEmpty()) return [];
-    const { standing } = await this.#reader();
+    const standing = await this.#parts.journal();
     const asked = Array.from({ length: shards }, (_, shard) =>
       standing.changes(shard, SEQUENCE_MAX),
     );

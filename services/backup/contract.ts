@@ -82,3 +82,6 @@ export interface BackupTest {
 }
 
 export const PART_BYTES: number = 8 << 20;
+
+/** The folder in media storage that holds the snapshots of logs on a log engine. */
+export const SNAPSHOT_FOLDER = 'snapshots';

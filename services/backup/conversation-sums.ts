@@ -11,7 +11,7 @@ import type {
   ListConversationIdsResponse,
 } from '../../proto/gen/parley/admin/v1/backup_pb.ts';
 import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
-import type { BrokerJournal } from '../projections/contract.ts';
+import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
 export const SUM_BYTES = 8;
 export const SUMMED_AT_ONCE = 100;

@@ -5,10 +5,10 @@ import { codeOf } from '../../core/errors.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { segmentEnd } from '../../storage-engine/wal/segment-end.ts';
 import { segmentIds, segmentPath } from '../../storage-engine/wal/segment.ts';
-import type { Config } from '../../server/config/config-table.ts';
-import { SNAPSHOT_FOLDER } from '../../server/snapshots/snapshot-place.ts';
 import type { HeldData } from './held-data.ts';
 import { holdFiles } from './hold-files.ts';
+import { SNAPSHOT_FOLDER } from './contract.ts';
+import type { BackupSettings } from './backup-node.ts';
 
 export interface DataFile {
   /** The path relative to the data directory, with `/` as the separator. */
@@ -29,7 +29,7 @@ const WHOLE = /\.\d+$/;
 
 export async function conversationFiles(
   { directory }: HeldData,
-  { dataDir }: Config,
+  { dataDir }: BackupSettings,
 ): Promise<{
   readonly files: readonly DataFile[];
   readonly logEnd: { readonly segment: number; readonly offset: number };
@@ -59,7 +59,7 @@ export async function conversationFiles(
 }
 
 /** Yields the uploaded files, if they are stored in a directory. */
-export async function* mediaFiles(config: Config): AsyncGenerator<DataFile> {
+export async function* mediaFiles(config: BackupSettings): AsyncGenerator<DataFile> {
   if (!config.mediaS3Url.isEmpty()) return;
   const directory = config.mediaDir || join(config.dataDir, MEDIA);
   // Snapshots of logs on a storage engine are not user files, and a restored server does not need them.

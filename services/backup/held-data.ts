@@ -3,13 +3,10 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { existsSync } from 'node:fs';
 import { ParleyError } from '../../core/errors.ts';
-import { withAdmin } from '../../server/admin/admin-client.ts';
-import { CLUSTER_FILE } from '../../server/storage/cluster.ts';
-import type { Config } from '../../server/config/config-table.ts';
-import { takeDataDirectory } from '../../server/storage/data-directory.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import { holdFiles, isSegment } from './hold-files.ts';
 import { BACKUP_FOLDER } from './open-backups.ts';
+import type { BackupNode } from './backup-node.ts';
 
 export interface HeldData {
   /** Contains `store-0`, like the data directory. */
@@ -25,19 +22,19 @@ export function heldFolder(dataDir: string): string {
 }
 
 /** The caller must hold the backup lock. */
-export async function holdData(config: Config): Promise<HeldData> {
-  const { dataDir } = config;
-  if (!existsSync(join(dataDir, CLUSTER_FILE)))
+export async function holdData(node: BackupNode): Promise<HeldData> {
+  const { dataDir } = node.config;
+  if (!existsSync(join(dataDir, node.clusterFile)))
     throw new ParleyError(
       'BAD_FIELD',
       `${dataDir} is not the data directory of a server that has run: name it with --data-dir or PARLEY_DATA_DIR`,
     );
-  return withAdmin(config, async (admin) => {
+  return node.withAdmin(async (admin) => {
     const { running } = await admin.getStatus({});
-    if (!running) return holdStopped(dataDir);
+    if (!running) return holdStopped(node);
     const { directory, timeMs } = await admin.holdData({});
     // The server may have stopped or restarted in the meantime.
-    const release = (): Promise<void> => withAdmin(config, (now) => released(now.releaseData({})));
+    const release = (): Promise<void> => node.withAdmin((now) => released(now.releaseData({})));
     return { directory, timeMs, release };
   });
 }
@@ -46,9 +43,10 @@ async function released(answer: Promise<unknown>): Promise<void> {
   await answer.catch(() => undefined);
 }
 
-async function holdStopped(dataDir: string): Promise<HeldData> {
+async function holdStopped(node: BackupNode): Promise<HeldData> {
+  const { dataDir } = node.config;
   const directory = heldFolder(dataDir);
-  const data = takeDataDirectory(dataDir);
+  const data = node.takeDataDirectory();
   try {
     await rm(directory, { recursive: true, force: true });
     const [from, to] = [join(dataDir, 'store-0'), join(directory, 'store-0')];

@@ -12,21 +12,16 @@ import { LineParts } from './line-parts.ts';
 import { dumpAccounts } from '../identity/adapters/accounts-dump.ts';
 import { Database } from '../database/database.ts';
 import { openKeyFile } from '../../storage-engine/key-file.ts';
-import { openAccountsDatabase } from '../../server/accounts/accounts.ts';
-import { readCluster } from '../../server/storage/cluster.ts';
-import { hasRole } from '../../server/config/config.ts';
-import type { Config } from '../../server/config/config-table.ts';
-import { secretWrap } from '../../server/storage/key-wrap.ts';
 import { REAL_CLOCK, REAL_RANDOM } from '../system/real-time.ts';
-import { programVersion } from '../../server/monitoring/version.ts';
 import { conversationFiles, MEDIA, mediaFiles, type DataFile } from './data-files.ts';
 import { DURABLE_TABLES } from './durable-tables.ts';
 import { holdData } from './held-data.ts';
 import { takeBackupLock } from './open-backups.ts';
 import { paceIn, type Pace } from './pace.ts';
+import type { BackupNode } from './backup-node.ts';
 
 export interface MakeBackupParts {
-  readonly config: Config;
+  readonly node: BackupNode;
   readonly backups: BackupStore;
   /** Whether earlier backups exist at this destination. */
   readonly isKnown?: boolean;
@@ -35,16 +30,17 @@ export interface MakeBackupParts {
 }
 
 export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
-  const { config, backups, isKnown = false } = parts;
+  const { node, backups, isKnown = false } = parts;
+  const { config } = node;
   const unlock = takeBackupLock(config.dataDir);
   try {
     const { secret } = openKeyFile(config.keyFile, {
       isDataDirectoryNew: false,
       random: REAL_RANDOM,
     });
-    const held = await holdData(config);
+    const held = await holdData(node);
     try {
-      const cluster = readCluster(config.dataDir, secretWrap(secret));
+      const cluster = node.readCluster(secret);
       await backups.belongTo(`${hex(cluster.clusterId)} ${config.nodeId}`, isKnown);
       const { files, logEnd } = await conversationFiles(held, config);
       const accounts = await storeAccounts(parts);
@@ -54,7 +50,7 @@ export async function makeBackup(parts: MakeBackupParts): Promise<Backup> {
         id: idOf(held.timeMs),
         timeMs: held.timeMs,
         endTimeMs: REAL_CLOCK.nowMs(),
-        version: programVersion(),
+        version: node.version,
         nodeId: config.nodeId,
         epoch: cluster.epoch,
         key: backups.key.name,
@@ -78,13 +74,11 @@ function idOf(timeMs: number): string {
 }
 
 async function storeAccounts({
-  config,
+  node,
   backups,
 }: MakeBackupParts): Promise<Pick<Backup, 'users' | 'accounts'>> {
-  // A node that only stores conversations does not have any accounts.
-  if (config.postgresUrl.isEmpty() && !hasRole(config, 'gateway'))
-    return { users: -1, accounts: [] };
-  const { target, close } = await openAccountsDatabase(config);
+  if (!node.hasAccounts) return { users: -1, accounts: [] };
+  const { target, close } = await node.openAccountsDatabase();
   const database = new Database({ target, poolMax: 1 });
   const lines = new LineParts((part) => backups.store(backups.key.seal(part)));
   try {
@@ -101,11 +95,11 @@ async function storeFiles(
   conversations: readonly DataFile[],
   pace: Pace,
 ): Promise<Pick<Backup, 'files' | 'bytes' | 'mediaBytes' | 'list'>> {
-  const { config, backups, progress } = parts;
+  const { node, backups, progress } = parts;
   const known = await backups.newestFiles();
   const lines = new LineParts((part) => backups.store(part));
   const media: DataFile[] = [];
-  for await (const file of mediaFiles(config)) media.push(file);
+  for await (const file of mediaFiles(node.config)) media.push(file);
   const all = [...conversations, ...media];
   const allBytes = all.reduce((sum, { bytes }) => sum + bytes, 0);
   let [files, bytes, mediaBytes] = [0, 0, 0];

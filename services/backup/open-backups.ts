@@ -9,12 +9,18 @@ import { BackupStore } from './backup-store.ts';
 import { placeOf } from './place-of.ts';
 import { fingerprintOf, openKeyFile } from '../../storage-engine/key-file.ts';
 import { lockFile } from '../../storage-engine/rocks-database.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { REAL_RANDOM } from '../system/real-time.ts';
+import type { BackupSettings } from './backup-node.ts';
 
 /** Takes the location as the user typed it, relative to the working directory. An empty string means PARLEY_BACKUP_TO. */
 export async function openBackups(
-  config: Config,
+  {
+    config,
+    env,
+  }: {
+    readonly config: BackupSettings;
+    readonly env: Readonly<Record<string, string | undefined>>;
+  },
   given: string,
   needsKey = true,
 ): Promise<BackupStore> {
@@ -24,11 +30,11 @@ export async function openBackups(
   const key = backupKeyOf(config, needsKey);
   const folder = config.clusterNodes.length === 0 ? '' : `node-${config.nodeId}`;
   const place = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : resolve(text);
-  return new BackupStore(await placeOf(place, process.env, folder), key);
+  return new BackupStore(await placeOf(place, env, folder), key);
 }
 
 /** Listing backups does not require the key. */
-function backupKeyOf({ keyFile }: Config, isNeeded: boolean): BackupKey {
+function backupKeyOf({ keyFile }: BackupSettings, isNeeded: boolean): BackupKey {
   if (!existsSync(keyFile) && !isNeeded) return new BackupKey(new Uint8Array(0), '');
   if (!existsSync(keyFile))
     throw new ParleyError(

@@ -10,16 +10,13 @@ import type { BackupStore } from './backup-store.ts';
 import type { Backup } from './contract.ts';
 import { syncDirectory } from '../../storage-engine/first-file.ts';
 import { diskOf } from '../system/disk-use.ts';
-import { CLUSTER_FILE } from '../../server/storage/cluster.ts';
-import type { Config } from '../../server/config/config-table.ts';
-import { isUnused, takeDataDirectory } from '../../server/storage/data-directory.ts';
-import { mustNameNoEngine } from '../../server/cluster/recover.ts';
 import { MEDIA } from './data-files.ts';
 import { moment, planOf, type RestorePlan } from './restore-plan.ts';
 import { restoreData, type RestoredData } from './restored-data.ts';
+import type { BackupNode } from './backup-node.ts';
 
 interface RestoreParts {
-  readonly config: Config;
+  readonly node: BackupNode;
   readonly backups: BackupStore;
   /** If undefined, the newest backup is restored as is. */
   readonly atMs: number | undefined;
@@ -36,13 +33,14 @@ export interface Restored extends RestoredData {
 const FOLDER = 'restoring';
 
 export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
-  const { config, backups } = parts;
+  const { node, backups } = parts;
+  const { config } = node;
   const { dataDir } = config;
-  mustNameNoEngine(config);
+  node.mustNameNoEngine();
   const plan = await planFor(parts);
-  const data = takeDataDirectory(dataDir);
+  const data = node.takeDataDirectory();
   try {
-    if (!isUnused(readdirSync(dataDir).filter((name) => name !== FOLDER)))
+    if (!node.isUnused(readdirSync(dataDir).filter((name) => name !== FOLDER)))
       throw new ParleyError(
         'BAD_FIELD',
         `${dataDir} is not empty: move it away, or name another directory with --data-dir`,
@@ -57,10 +55,10 @@ export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
         ...parts,
         backups,
         plan,
-        config: { ...config, dataDir: folder },
+        node: node.at(folder),
         mediaDir,
       });
-      moveUp(folder, dataDir);
+      moveUp(folder, dataDir, node.clusterFile);
       return { ...restored, backup: plan.base, untilMs: plan.untilMs };
     } catch (error) {
       rmSync(folder, { recursive: true, force: true });
@@ -73,10 +71,10 @@ export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
 
 /** Throws a specific error if the backup cannot be restored, before anything is modified. */
 export async function planFor({
-  config,
+  node: { config },
   backups,
   atMs,
-}: Pick<RestoreParts, 'config' | 'backups' | 'atMs'>): Promise<RestorePlan> {
+}: Pick<RestoreParts, 'node' | 'backups' | 'atMs'>): Promise<RestorePlan> {
   const found = await backups.all();
   if (found.backups.length === 0) {
     const damaged = found.damaged.length > 0 ? `: ${found.damaged.join(', ')} is damaged` : '';
@@ -106,9 +104,9 @@ async function mustHaveRoom(dataDir: string, { base }: RestorePlan): Promise<voi
 }
 
 /** Moves the cluster file last, because a server does not start on a directory without that file. */
-function moveUp(folder: string, dataDir: string): void {
-  const names = readdirSync(folder).filter((name) => name !== CLUSTER_FILE && name !== 'lock');
-  for (const name of [...names, CLUSTER_FILE])
+function moveUp(folder: string, dataDir: string, clusterFile: string): void {
+  const names = readdirSync(folder).filter((name) => name !== clusterFile && name !== 'lock');
+  for (const name of [...names, clusterFile])
     if (existsSync(join(folder, name))) renameSync(join(folder, name), join(dataDir, name));
   rmSync(folder, { recursive: true });
   syncDirectory(dataDir);

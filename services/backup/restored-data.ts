@@ -19,19 +19,16 @@ import { openKeyFile } from '../../storage-engine/key-file.ts';
 import { KeyRing } from '../../storage-engine/key-ring.ts';
 import { NodeDisk } from '../../storage-engine/node-disk.ts';
 import { cutLog } from '../../storage-engine/wal/cut-log.ts';
-import { openAccountsDatabase } from '../../server/accounts/accounts.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { REAL_RANDOM } from '../system/real-time.ts';
-import { recoverNode } from '../../server/cluster/recover.ts';
-import { recordUsedParts } from '../../server/storage/used-parts.ts';
 import { MEDIA, STORE } from './data-files.ts';
 import { DURABLE_TABLES } from './durable-tables.ts';
 import type { Pace } from './pace.ts';
 import { joinedFiles, type RestorePlan } from './restore-plan.ts';
+import type { BackupNode, BackupSettings } from './backup-node.ts';
 
 export interface RestoredDataParts {
   /** The data directory must exist and be empty. */
-  readonly config: Config;
+  readonly node: BackupNode;
   readonly backups: BackupStore;
   readonly plan: RestorePlan;
   readonly log: Logger;
@@ -53,14 +50,13 @@ export interface RestoredData {
 const PARTS_AT_ONCE = 4;
 
 export async function restoreData(parts: RestoredDataParts): Promise<RestoredData> {
-  const { config, backups, plan, log } = parts;
+  const { node, backups, plan, log } = parts;
   const files = await wholeFiles(parts);
   await writeFiles(parts, files);
-  if (plan.next !== undefined) cutAt(config, plan);
-  const hadAccounts = await restoreAccounts(config, backups, plan.next ?? plan.base);
-  recordUsedParts(config.dataDir);
+  if (plan.next !== undefined) cutAt(node.config, plan);
+  const hadAccounts = await restoreAccounts(node, backups, plan.next ?? plan.base);
   try {
-    await recoverNode(config, { isForced: true, survivors: [], log });
+    await node.recover(log);
     return { hadAccounts, isPart: false };
   } catch (error) {
     if (error instanceof ParleyError && error.reason === 'SHARD_UNAVAILABLE')
@@ -85,7 +81,7 @@ async function wholeFiles({ backups, plan }: RestoredDataParts): Promise<readonl
 }
 
 async function writeFiles(
-  { config, backups, mediaDir, progress, pace }: RestoredDataParts,
+  { node: { config }, backups, mediaDir, progress, pace }: RestoredDataParts,
   files: readonly BackupFile[],
 ): Promise<void> {
   const wanted = files.filter(({ path }) => mediaDir !== '' || !isMedia(path));
@@ -137,7 +133,7 @@ async function writeFile(
 }
 
 /** Truncates the log after the last message at or before the target time. */
-function cutAt({ dataDir, keyFile }: Config, { base, untilMs }: RestorePlan): void {
+function cutAt({ dataDir, keyFile }: BackupSettings, { base, untilMs }: RestorePlan): void {
   const disk = new NodeDisk(join(dataDir, STORE));
   const wrapping = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
   const keys = new KeyRing(disk, wrapping, REAL_RANDOM);
@@ -153,12 +149,12 @@ function timeOf({ kind, payload }: WalRecord): number {
 
 /** Returns true if the database already has accounts, in which case they are kept. */
 async function restoreAccounts(
-  config: Config,
+  node: BackupNode,
   backups: BackupStore,
   { accounts }: Backup,
 ): Promise<boolean> {
   if (accounts.length === 0) return false;
-  const { target, close } = await openAccountsDatabase(config);
+  const { target, close } = await node.openAccountsDatabase();
   const database = new Database({ target, poolMax: 2 });
   try {
     if (await hasAccounts(database)) return true;

@@ -14,20 +14,17 @@ import { ConversationSumsSchema } from '../../proto/gen/parley/admin/v1/backup_p
 import type { BackupStore } from './backup-store.ts';
 import type { Backup, BackupTest } from './contract.ts';
 import type { AdminCalls } from '../admin/admin-calls.ts';
-import { withAdmin } from '../../server/admin/admin-client.ts';
 import { diskOf } from '../system/disk-use.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import { Secret } from '../system/secret.ts';
 import { differenceOf, sumsOf } from './conversation-sums.ts';
 import { BACKUP_FOLDER, takeBackupLock } from './open-backups.ts';
 import { paceIn } from './pace.ts';
 import { planFor } from './restore.ts';
 import { restoreData } from './restored-data.ts';
-import { RestoredStore } from '../../server/workers/restored-store.ts';
+import type { BackupNode, BackupSettings, OpenedStore } from './backup-node.ts';
 
 interface TestParts {
-  readonly config: Config;
+  readonly node: BackupNode;
   readonly backups: BackupStore;
   readonly log: Logger;
   readonly progress?: ((doneBytes: number, allBytes: number) => void) | undefined;
@@ -49,11 +46,12 @@ const SUMS = codecOf(ConversationSumsSchema);
 
 /** Does not throw if the backup fails the test. The result describes the problems. */
 export async function testBackup(parts: TestParts): Promise<TestedBackup> {
-  const { config, backups } = parts;
+  const { node, backups } = parts;
+  const { config } = node;
   const unlock = takeBackupLock(config.dataDir);
   const folder = join(config.dataDir, BACKUP_FOLDER, 'test');
   try {
-    const { base: backup } = await planFor({ config, backups, atMs: undefined });
+    const { base: backup } = await planFor({ node, backups, atMs: undefined });
     await mustHaveRoom(config, backup);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { mode: 0o700 });
@@ -75,7 +73,7 @@ type Found = Omit<BackupTest, 'timeMs'>;
 const NOTHING: Found = { fault: '', conversations: 0, messages: 0, compared: 0 };
 
 /** A test must not cause low disk space, which would stop users from sending messages. */
-async function mustHaveRoom(config: Config, { bytes, mediaBytes }: Backup): Promise<void> {
+async function mustHaveRoom(config: BackupSettings, { bytes, mediaBytes }: Backup): Promise<void> {
   const { freeBytes, totalBytes } = await diskOf(config.dataDir);
   const kept = (totalBytes * 1.5 * config.diskFreePercentMin) / 100;
   if (freeBytes - (bytes - mediaBytes) > kept) return;
@@ -87,27 +85,18 @@ async function mustHaveRoom(config: Config, { bytes, mediaBytes }: Backup): Prom
 
 async function compared(parts: TestParts, backup: Backup, dataDir: string): Promise<Found> {
   const { backups, log, progress } = parts;
-  const config: Config = {
-    ...parts.config,
-    dataDir,
-    // Standalone, with its own database.
-    clusterNodes: [],
-    clusterGateways: [],
-    postgresUrl: new Secret(''),
-    roles: ['broker', 'gateway'],
-    logLevel: 'error',
-  };
+  const node = parts.node.standaloneAt(dataDir);
   const plan = { base: backup, next: undefined, untilMs: backup.timeMs };
-  const pace = paceIn(parts.config.dataDir);
+  const pace = paceIn(parts.node.config.dataDir);
   const { isPart } = await restoreData({
-    ...{ config, backups, plan, log, progress, pace },
+    ...{ node, backups, plan, log, progress, pace },
     mediaDir: '',
   });
   // This node's conversations can only be served together with those of other nodes.
   if (isPart) return NOTHING;
-  const store = await RestoredStore.open(config, log);
+  const store = await node.openStore(log);
   try {
-    return await withAdmin(parts.config, async (admin) => {
+    return await parts.node.withAdmin(async (admin) => {
       const { running } = await admin.getStatus({});
       const comparison = new Comparison(store, backup, running ? admin : undefined);
       for (let shard = 0; shard < store.shards; shard++) await comparison.compare(shard);
@@ -119,7 +108,7 @@ async function compared(parts: TestParts, backup: Backup, dataDir: string): Prom
 }
 
 class Comparison {
-  readonly #store: RestoredStore;
+  readonly #store: OpenedStore;
   readonly #backup: Backup;
   /** Undefined if no server is running here. */
   readonly #server: AdminCalls | undefined;
@@ -128,7 +117,7 @@ class Comparison {
   #messages = 0;
   #compared = 0;
 
-  constructor(store: RestoredStore, backup: Backup, server: AdminCalls | undefined) {
+  constructor(store: OpenedStore, backup: Backup, server: AdminCalls | undefined) {
     this.#store = store;
     this.#backup = backup;
     this.#server = server;

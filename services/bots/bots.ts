@@ -5,7 +5,7 @@ import { toParleyError } from '../../core/errors.ts';
 import { encodeId, parseId } from '../../core/ids.ts';
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { BotCourier } from './bot-courier.ts';
-import type { CalledBot, Post, Poster } from './contract.ts';
+import type { CalledBot, Post, Poster, UserChats } from './contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
 import { Database } from '../database/database.ts';
@@ -14,13 +14,18 @@ import type { IdentityService } from '../identity/contract.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { PublicFetch } from '../outside/public-fetch.ts';
 import { secretIn, signedHeaders } from '../outside/signature.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+import type { Journal } from '../consumers/contract.ts';
 
 interface BotsParts {
   readonly target: DatabaseTarget;
   readonly identity: IdentityService;
-  readonly broker: BrokerReader;
+  readonly broker: {
+    news(
+      shards: number,
+    ): Journal & { conversationsOf: UserChats['of']; shardOf(conversation: Uint8Array): number };
+    chats(of: UserChats['of']): UserChats;
+  };
   readonly shards: number;
   /** Identifies this node across the cluster. */
   readonly worker: string;

@@ -4,20 +4,25 @@ import type { DatabaseTarget } from '../database/database-target.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import type { Logger } from '../../core/observe.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
-import type { TopicCalls } from './contract.ts';
+import type { TopicCalls, ShardLogs } from './contract.ts';
 import { EventTables } from './event-tables.ts';
 import { GroupMembers } from './group-members.ts';
 import { LogSource } from './log-source.ts';
 import { RecordedSource } from './recorded-source.ts';
-import { StatusRecorder } from './status-recorder.ts';
+import { StatusRecorder, type StatusBoard } from './status-recorder.ts';
 import { Topics } from './topics.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { mustHaveScope } from '../identity/service-scope.ts';
+import type { Journal } from '../consumers/contract.ts';
+import type { Conversations } from '../push/contract.ts';
 
 interface ServiceTopicsParts {
   readonly target: DatabaseTarget;
-  readonly broker: BrokerReader;
+  readonly broker: {
+    readonly logs: ShardLogs;
+    news(shards: number): Journal & Conversations;
+    board(shards: number): StatusBoard;
+  };
   readonly shards: number;
   readonly identity: Pick<IdentityService, 'verifyServiceToken'>;
   /** A cluster-wide unique name for this node. */

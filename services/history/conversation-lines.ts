@@ -4,7 +4,7 @@ import { encodeId } from '../../core/ids.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type { Attachment } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { Message } from '../../proto/gen/parley/v1/types_pb.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 /** A file that a message references, and its path in the export. */
 export interface ExportedFile {
@@ -29,7 +29,7 @@ const WINDOWS_DEVICE = /^(con|prn|aux|nul|com\d|lpt\d)(\.|$)/i;
 
 /** Yields the conversation as visible to `reader`, or in full if there is no reader. */
 export async function* conversationLines(
-  broker: BrokerReader,
+  broker: BrokerQueries,
   { raw, reader }: { readonly raw: Uint8Array; readonly reader: Uint8Array | undefined },
   named: Named,
 ): AsyncGenerator<string> {
@@ -128,7 +128,7 @@ export function fileName(name: string): string {
 }
 
 async function reactionsTo(
-  { pages }: BrokerReader,
+  { pages }: BrokerQueries,
   at: {
     readonly raw: Uint8Array;
     readonly reader: Uint8Array | undefined;

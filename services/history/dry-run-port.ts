@@ -18,14 +18,16 @@ import { ContentSchema } from '../../proto/gen/parley/v1/content_pb.ts';
 import type { ImportPort } from './import-port.ts';
 import { usernameFrom } from '../identity/imported-people.ts';
 import { isAllowed, mimeTypeOf } from '../media/media-types.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { checkGroupSettings } from './imported-groups.ts';
 import { prepareRow } from './imported-row.ts';
 
-export type ImportLimits = Pick<
-  Config,
-  'groupMembersMax' | 'mediaFileBytesMax' | 'mediaUserBytesMax' | 'mediaTypes' | 'historyMs'
->;
+export interface ImportLimits {
+  readonly groupMembersMax: number;
+  readonly mediaFileBytesMax: number;
+  readonly mediaUserBytesMax: number;
+  readonly mediaTypes: readonly string[];
+  readonly historyMs: number;
+}
 
 const SURROUNDINGS: Parameters<typeof prepareRow>[3] = {
   contentBytes: (content) => codecOf(ContentSchema).encode(content),

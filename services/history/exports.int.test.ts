@@ -9,10 +9,10 @@ import { SILENT } from '../../core/observe.ts';
 import { openArchive } from './archive.ts';
 import { wholeText } from './file-text.ts';
 import type { MediaReading } from '../media/contract.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { Exports, type Wanted } from './exports.ts';
 import type { OwnAccount } from './own-account.ts';
 import { ownPage } from './own-page.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 const ANA = new Uint8Array(16).fill(1);
 const TALK = new Uint8Array(16).fill(2);
@@ -46,7 +46,7 @@ function exportsWith(key: Uint8Array): Exports {
     },
   };
   return new Exports({
-    broker: broker as unknown as BrokerReader,
+    broker: broker as unknown as BrokerQueries,
     files: files as unknown as MediaReading,
     ...{ server: 'here', log: SILENT },
   });

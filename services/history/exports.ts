@@ -12,11 +12,11 @@ import type { Logger } from '../../core/observe.ts';
 import { OWN_VERSION } from './own-lines.ts';
 import { unsealed } from './unsealed.ts';
 import type { MediaReading } from '../media/contract.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { conversationLines, line, type ExportedFile, type Named } from './conversation-lines.ts';
 import { heldLines } from './held-lines.ts';
 import type { OwnAccount } from './own-account.ts';
 import { ownPage } from './own-page.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 export interface ExportedPerson {
   readonly userId: string;
@@ -40,7 +40,7 @@ export interface Wanted {
 }
 
 interface ExportsParts {
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries;
   readonly files: MediaReading;
   /** Identifies this server. */
   readonly server: string;
@@ -229,7 +229,7 @@ async function* followed(first: string, rest: AsyncIterable<string>): AsyncGener
 }
 
 async function* linesOf(
-  broker: BrokerReader,
+  broker: BrokerQueries,
   conversations: readonly Uint8Array[],
   reader: Uint8Array | undefined,
 ): AsyncGenerator<string> {

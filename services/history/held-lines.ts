@@ -3,11 +3,11 @@
  * that cannot be imported. Available only to operators.
  */
 import { encodeId } from '../../core/ids.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { fileName, type Named } from './conversation-lines.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 export async function* heldLines(
-  broker: Pick<BrokerReader, 'heldRows'>,
+  broker: Pick<BrokerQueries, 'heldRows'>,
   raw: Uint8Array,
   named: Named,
 ): AsyncGenerator<string> {

@@ -2,8 +2,10 @@
  * A hold export includes the names of erased users if a legal hold has preserved them. Everywhere else, these users
  * appear as "Deleted user".
  */
-import type { HeldNames } from '../../server/admin/admin-service.ts';
 import type { Wanted } from './exports.ts';
+import type { Administration } from '../identity/administration.ts';
+
+export type HeldNames = Administration['privacy']['heldNames'];
 
 export function withHeldNames(wanted: Wanted, heldNames: HeldNames): Wanted {
   if (wanted.held !== true) return wanted;

@@ -17,29 +17,40 @@ import type { DatabaseTarget } from '../database/database-target.ts';
 import type { Caller, IdentityService } from '../identity/contract.ts';
 import { userIdOf } from '../identity/new-ids.ts';
 import type { MediaReading, MediaService } from '../media/contract.ts';
-import type { HistoryHandlers } from '../../server/admin/admin-service.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
-import { identityOf, type Cluster } from '../../server/storage/cluster.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
-import { sendingParts } from '../../server/broker-client/sending-parts.ts';
 import type { ExportCalls, ExportOwner } from './export-calls.ts';
 import { ExportLinks } from './export-links.ts';
 import { Exports, type Wanted } from './exports.ts';
-import { withHeldNames } from './held-names.ts';
-import { Imports } from './imports.ts';
+import { withHeldNames, type HeldNames } from './held-names.ts';
+import { Imports, type ImportHandlers } from './imports.ts';
 import { ownAccount } from './own-account.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
+import type { PublishParts } from '../../gateways/grpc/publish.ts';
+
+export interface HistoryHandlers extends ImportHandlers, Pick<AdminHandlers, 'readExport'> {
+  /** `gone` returns the disabled accounts. */
+  startExport(
+    request: Parameters<AdminHandlers['startExport']>[0],
+    gone: () => Promise<ReadonlySet<string>>,
+    heldNames: HeldNames,
+  ): ReturnType<AdminHandlers['startExport']>;
+}
 
 interface HistoryParts {
-  readonly config: Config;
   readonly target: DatabaseTarget;
-  readonly cluster: Cluster;
+  /** Identifies this server in exports. */
+  readonly server: string;
+  readonly shards: number;
+  readonly surroundings: PublishParts['surroundings'];
   readonly stores: Stores;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries & {
+    news(shards: number): { conversationsOf(user: Uint8Array): Promise<readonly Uint8Array[]> };
+  };
   readonly identity: IdentityService;
   readonly files: MediaService & MediaReading;
-  /** The secret from the key file. */
-  readonly secret: Uint8Array | undefined;
+  /** The secret that export links are derived from. */
+  readonly secret: Uint8Array;
   readonly audit: Pick<AuditLog, 'note'> & Pick<AuditStore, 'list'>;
   readonly log: Logger;
 }
@@ -56,12 +67,11 @@ export class History implements HistoryHandlers, ExportCalls {
 
   constructor(parts: HistoryParts) {
     this.#parts = parts;
-    const { broker, stores, identity, files, config, cluster, log, secret } = parts;
-    const surroundings = sendingParts(config, cluster);
+    const { broker, stores, identity, files, surroundings, server, log, secret } = parts;
     this.#imports = new Imports({ broker, stores, identity, media: files, surroundings });
-    this.#exports = new Exports({ broker, files, server: identityOf(cluster), log });
+    this.#exports = new Exports({ broker, files, server, log });
     this.#database = new Database({ target: parts.target, poolMax: 1 });
-    this.#links = new ExportLinks(this.#database, secret ?? cluster.hashKey, REAL_CLOCK);
+    this.#links = new ExportLinks(this.#database, secret, REAL_CLOCK);
   }
 
   async stop(): Promise<void> {
@@ -117,14 +127,14 @@ export class History implements HistoryHandlers, ExportCalls {
 
   /** Selects everything that the user can read, plus the user's own data. */
   #of(userId: string): Wanted {
-    const { identity, broker, cluster, audit } = this.#parts;
+    const { identity, broker, shards, audit } = this.#parts;
     const reader = parseId('usr', userId, 'user');
     const caller: Caller = {
       userId: userIdOf(userId, 'user'),
       deviceId: NO_DEVICE,
       sessionId: NO_SESSION,
     };
-    const news = broker.news(cluster.shards);
+    const news = broker.news(shards);
     return {
       reader,
       conversations: async function* () {
@@ -152,15 +162,15 @@ export class History implements HistoryHandlers, ExportCalls {
     return withGone((ids) => this.#parts.identity.getUsers(caller, ids), gone);
   }
 
-  #standing(raw: Uint8Array): ReturnType<BrokerReader['standing']['standing']> {
+  #standing(raw: Uint8Array): ReturnType<BrokerQueries['standing']['standing']> {
     return this.#parts.broker.standing.standing(raw, { through: 0, changesThrough: 0 });
   }
 
   /** Yields the stored conversations first, then those that have changed since. */
   async *#all(): AsyncGenerator<Uint8Array> {
-    const { broker, cluster } = this.#parts;
+    const { broker, shards } = this.#parts;
     const journal = broker.standing;
-    for (let shard = 0; shard < cluster.shards; shard++) {
+    for (let shard = 0; shard < shards; shard++) {
       const seen = new Set<string>();
       let position = Infinity;
       let after: Uint8Array = new Uint8Array(0);

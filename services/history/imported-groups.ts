@@ -10,12 +10,12 @@ import { badField } from '../../gateways/api/refusals.ts';
 import type { Plain } from '../../proto/codec.ts';
 import type * as admin from '../../proto/gen/parley/admin/v1/admin_pb.ts';
 import { groupRequestId } from './row-names.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 type GroupRequest = Plain<admin.ImportConversationRequest>;
 
 interface ImportedGroupsOptions {
-  readonly broker: Pick<BrokerReader, 'standing' | 'mustKnow'>;
+  readonly broker: Pick<BrokerQueries, 'standing' | 'mustKnow'>;
   /** Commits a command with `timeMs` as its original time. */
   readonly propose: (command: Uint8Array, timeMs: number) => Promise<unknown>;
 }

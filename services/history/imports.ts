@@ -26,13 +26,18 @@ import type { IdentityService } from '../identity/contract.ts';
 import { userIdOf } from '../identity/new-ids.ts';
 import type { MediaService } from '../media/contract.ts';
 import { PART_BYTES, partCountOf } from '../media/ports.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
-import type { ImportHandlers } from '../../server/admin/admin-service.ts';
 import { ImportedGroups } from './imported-groups.ts';
 import { prepareRow } from './imported-row.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
+
+export type ImportHandlers = Pick<
+  AdminHandlers,
+  'importConversation' | 'importRows' | 'importFile' | 'endImport'
+>;
 
 export interface ImportsParts {
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries;
   readonly stores: PublishParts['stores'];
   readonly surroundings: PublishParts['surroundings'];
   readonly identity: Pick<IdentityService, 'hidingReads'>;

@@ -1,11 +1,11 @@
 /** An anonymous caller for account lookups that are not made by a user. It sees only public profile data. */
 import { NO_ID } from '../../core/command.ts';
-import { encodeId } from '../../core/ids.ts';
+import { encodeId, type DeviceId, type SessionId, type UserId } from '../../core/ids.ts';
 import type { Caller } from './contract.ts';
-import { callerOf } from '../../server/accounts/identity-shapes.ts';
 
-export const NOBODY: Caller = callerOf({
-  userId: encodeId('usr', NO_ID),
-  deviceId: encodeId('dev', NO_ID),
-  sessionId: encodeId('ses', NO_ID),
-});
+/* oxlint-disable typescript/no-unsafe-type-assertion -- no account, device or session has the all-zero ID */
+export const NOBODY: Caller = {
+  userId: encodeId('usr', NO_ID) as UserId,
+  deviceId: encodeId('dev', NO_ID) as DeviceId,
+  sessionId: encodeId('ses', NO_ID) as SessionId,
+};

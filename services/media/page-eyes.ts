@@ -4,7 +4,6 @@ import { threadFile } from '../../core/thread-file.ts';
 import type { CardPicture, SeenPage } from './page-look.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { PublicFetch } from '../outside/public-fetch.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { linesOf } from '../system/launched.ts';
 import type { ShrunkPicture } from './shrink-picture.ts';
 
@@ -17,7 +16,7 @@ export class PageEyes {
   /** Images are resized one at a time, because each may use a process's entire memory limit. */
   #shrinking: Promise<unknown> = Promise.resolve();
 
-  constructor({ cardsPrivate }: Pick<Config, 'cardsPrivate'>, priority: number) {
+  constructor({ cardsPrivate }: { readonly cardsPrivate: 'off' | 'on' }, priority: number) {
     this.#priority = priority;
     const allowsPrivate = cardsPrivate === 'on';
     this.#outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate, allowsCleartext: true });

@@ -21,3 +21,11 @@ export interface PersonalChats {
   /** Deletes the record of which conversations the user was in. */
   forget(userId: UserId): Promise<void>;
 }
+
+/** The operations that require a running server. */
+export interface PrivacyWork {
+  /** Returns whether the current holds have reached all shards. */
+  settleHolds(): Promise<boolean>;
+  /** Returns false if the value was already set. */
+  keepMessages(conversationId: string, keepMs: number): Promise<boolean>;
+}

@@ -22,11 +22,11 @@ import type { PgErasures } from '../identity/adapters/pg-erasures.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import type { MediaService } from '../media/contract.ts';
 import type { LeftChat, PersonalChats } from './contract.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { NOBODY } from '../identity/nobody.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 interface PersonalChatsParts {
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries;
   readonly stores: Pick<Stores, 'command'>;
   readonly identity: Pick<IdentityService, 'getUsers'>;
   readonly files: Pick<MediaService, 'mediaChanged'>;

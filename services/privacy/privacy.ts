@@ -17,21 +17,20 @@ import type { KeyWrap } from '../identity/ports.ts';
 import type { MediaService } from '../media/contract.ts';
 import { Eraser } from './eraser.ts';
 import { HoldKeeper } from './hold-keeper.ts';
-import type { PrivacyWork } from '../../server/admin/privacy-service.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
-import type { Cluster } from '../../server/storage/cluster.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
 import { LoggedChats } from './personal-chats.ts';
+import type { PrivacyWork } from './contract.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
 
 interface PrivacyParts {
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries;
   readonly stores: Stores;
   readonly identity: IdentityService;
   readonly files: MediaService;
   readonly audit: Pick<AuditLog, 'note'>;
-  readonly cluster: Cluster;
+  readonly cluster: { readonly shards: number; readonly epoch: number };
   readonly log: Logger;
 }
 

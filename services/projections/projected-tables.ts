@@ -9,7 +9,7 @@ import type { Database, DatabaseSession, Row } from '../database/database.ts';
 import { inTransaction } from '../database/migrate.ts';
 import { LEASE_MS, NotHeld, type ShardPosition } from '../consumers/contract.ts';
 import { userIdIn, uuidOf } from '../database/rows.ts';
-import type { NamedUser, ProjectionStatus, Reached } from './contract.ts';
+import type { NamedUser, ProjectionStatus } from './contract.ts';
 import type { ProjectedRows } from './projected-rows.ts';
 import {
   createTables,
@@ -19,6 +19,7 @@ import {
   SCHEMA,
   tablesOf,
 } from './table-definitions.ts';
+import type { Reached } from '../consumers/broker-queries.ts';
 
 export interface Held {
   readonly current: number;

@@ -6,14 +6,16 @@ import type { DatabaseTarget } from '../database/database-target.ts';
 import type { IdentityService } from '../identity/contract.ts';
 import { ProjectedTables } from './projected-tables.ts';
 import { Projector } from './projector.ts';
-import type { ProjectionHandlers } from '../../server/admin/admin-service.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { NOBODY } from '../identity/nobody.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
+
+export type ProjectionHandlers = Pick<AdminHandlers, 'getProjections' | 'rebuildProjections'>;
 
 interface ProjectionsParts {
   readonly target: DatabaseTarget;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries;
   readonly shards: number;
   /** Identifies this node within the cluster. */
   readonly holder: string;

@@ -16,9 +16,10 @@ import {
   type ShardPosition,
 } from '../consumers/contract.ts';
 import { JournalFollower } from '../consumers/journal-follower.ts';
-import type { BrokerJournal, NamedUser } from './contract.ts';
+import type { NamedUser } from './contract.ts';
 import { rowsOf } from './projected-rows.ts';
 import type { Held, ProjectedTables } from './projected-tables.ts';
+import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
 interface ProjectorParts {
   readonly tables: ProjectedTables;

@@ -14,13 +14,20 @@ import {
 import type { Logger, MetricSample } from '../../core/observe.ts';
 import { NO_ID } from '../../core/command.ts';
 import { SharedPositions } from '../consumers/shared-positions.ts';
-import type { Positions } from '../consumers/contract.ts';
+import type { Positions, Journal } from '../consumers/contract.ts';
 import { Database } from '../database/database.ts';
 import type { DatabaseTarget } from '../database/database-target.ts';
 import { Sealing } from '../identity/adapters/sealing.ts';
 import type { Caller, IdentityService, PushProvider } from '../identity/contract.ts';
 import type { KeyWrap } from '../identity/ports.ts';
-import type { LivePeople, NoticeRequest, People, Provider, PushCalls } from './contract.ts';
+import type {
+  LivePeople,
+  NoticeRequest,
+  People,
+  Provider,
+  PushCalls,
+  Conversations,
+} from './contract.ts';
 import { PushDesk } from './push-desk.ts';
 import { openPushKeys } from './push-keys.ts';
 import { PushTables } from './push-tables.ts';
@@ -28,19 +35,35 @@ import { PushWorker } from './push-worker.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { defaultContact, WebPush, type VapidKeys } from './providers/web-push.ts';
 import { Sender } from './sender.ts';
-import type { PushHandlers } from '../../server/admin/admin-service.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { mustHaveScope } from '../identity/service-scope.ts';
 import { NOBODY } from '../identity/nobody.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+
+/** The server settings that push notifications use. */
+interface PushSettings {
+  readonly publicUrl: string;
+  readonly pushContact: string;
+  readonly pushPrivate: 'off' | 'on';
+  readonly pushCanary: string;
+  readonly apnsUrl: string;
+  readonly apnsTopic: string;
+  readonly apnsKeyId: string;
+  readonly apnsTeamId: string;
+  readonly apnsKeyFile: string;
+  readonly apnsCertFile: string;
+  readonly fcmAccountFile: string;
+  readonly fcmUrl: string;
+}
+
+export type PushHandlers = Pick<AdminHandlers, 'tracePush'>;
 
 export interface PushParts {
-  readonly config: Config;
+  readonly config: PushSettings;
   readonly target: DatabaseTarget;
   readonly keyWrap: KeyWrap;
   readonly identity: IdentityService;
-  readonly broker: BrokerReader;
+  readonly broker: { news(shards: number): Journal & Conversations };
   readonly shards: number;
   /** Identifies this node within the cluster. */
   readonly worker: string;

@@ -8,7 +8,6 @@ import type { Clock } from '../../core/clock.ts';
 import { toParleyError } from '../../core/errors.ts';
 import { encodeUuid } from '../../core/ids.ts';
 import { NotHeld, type Consumer, type ShardChanges } from '../consumers/contract.ts';
-import type { BrokerJournal } from '../projections/contract.ts';
 import {
   BLOCK_ROWS,
   type IndexedBlock,
@@ -17,6 +16,7 @@ import {
 } from './contract.ts';
 import { blockOf, type PartBuilder, type Standing } from './part-builder.ts';
 import type { SearchTables } from './search-tables.ts';
+import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
 interface IndexerParts {
   readonly tables: Pick<SearchTables, 'through' | 'cut' | 'put'>;

@@ -1,8 +1,8 @@
 /** Turns messages into the parts of the index. */
-import type { BrokerJournal } from '../projections/contract.ts';
 import { buildFilter } from './bloom-filter.ts';
 import { BLOCK_ROWS, type IndexedBlock, type IndexedPart } from './contract.ts';
 import type { TokenHashes } from './token-hashes.ts';
+import type { BrokerJournal } from '../consumers/broker-queries.ts';
 
 export type Standing = NonNullable<Awaited<ReturnType<BrokerJournal['standing']>>>;
 type Message = Standing['messages'][number];

@@ -20,16 +20,18 @@ import { LegacyIndex } from './legacy-index.ts';
 import { PartBuilder } from './part-builder.ts';
 import { SearchTables } from './search-tables.ts';
 import { TokenHashes } from './token-hashes.ts';
-import type { SearchHandlers } from '../../server/admin/admin-service.ts';
-import type { BrokerReader } from '../../server/broker-client/broker-reader.ts';
 import { GiveWay } from './give-way.ts';
 import { REAL_CLOCK, REAL_TIMERS } from '../system/real-time.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+import type { BrokerQueries } from '../consumers/broker-queries.ts';
+
+export type SearchHandlers = Pick<AdminHandlers, 'getSearch' | 'rebuildSearch'>;
 
 interface SearchParts {
   readonly target: DatabaseTarget;
   /** The secret from the key file, which is the same on all nodes. */
   readonly secret: Uint8Array;
-  readonly broker: BrokerReader;
+  readonly broker: BrokerQueries;
   readonly shards: number;
   /** Identifies this node within the cluster. */
   readonly worker: string;
@@ -203,7 +205,7 @@ export class Search implements SearchPort, SearchHandlers {
 }
 
 /** The first shard reaches this level only after every node has finished the upgrade. */
-function areNodesUpgraded(broker: BrokerReader): Promise<boolean> {
+function areNodesUpgraded(broker: BrokerQueries): Promise<boolean> {
   return broker.mustKnow(new Uint8Array(ID_BYTES), FEATURE_LEVEL.hardening).then(
     () => true,
     () => false,

@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import type { Clock, Random, Timer, Timers } from '../../core/clock.ts';
-import type { Loop } from '../../gateways/pace.ts';
 
 export const REAL_CLOCK: Clock = {
   nowMs: () => Date.now(),
@@ -51,12 +50,3 @@ function inStep(periodMs: number, fire: () => void): Timer {
   }
   return { cancel: () => clearTimeout(timer) };
 }
-
-/** This is never notified, so every wait on it ends by timeout. */
-const NEVER = new Int32Array(new SharedArrayBuffer(4));
-
-/** The event loop of the calling thread. Never pause the main thread. */
-export const THREAD_LOOP: Loop = {
-  idleMs: () => performance.eventLoopUtilization().idle,
-  pause: (ms) => void Atomics.wait(NEVER, 0, 0, ms),
-};

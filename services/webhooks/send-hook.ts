@@ -15,9 +15,15 @@ import type { ShownMessage, Verdict } from '../../gateways/api/routine.ts';
 import { REAL_NETWORK } from '../outside/public-address.ts';
 import { PublicFetch, type PublicAnswer, type PublicRequest } from '../outside/public-fetch.ts';
 import { secretIn, signedHeaders } from '../outside/signature.ts';
-import type { Config } from '../../server/config/config-table.ts';
 import { REAL_CLOCK } from '../system/real-time.ts';
 import type { Secret } from '../system/secret.ts';
+
+/** The server settings that the send hook uses. */
+interface SendHookSettings {
+  readonly sendHookUrl: string;
+  readonly sendHookSecret: Secret;
+  readonly sendHookUnanswered: 'send' | 'refuse';
+}
 
 interface SendHookParts {
   readonly url: string;
@@ -130,7 +136,7 @@ export class SendHook implements Metered {
 }
 
 /** The operator configures the URL, so any address is allowed. */
-export function sendHookOf(config: Config, log: Logger): SendHook {
+export function sendHookOf(config: SendHookSettings, log: Logger): SendHook {
   const outside = new PublicFetch({ ...REAL_NETWORK, allowsPrivate: true });
   return new SendHook({
     url: config.sendHookUrl,

@@ -16,8 +16,20 @@ import { WebhookDesk } from './webhook-desk.ts';
 import { WebhookPost } from './webhook-post.ts';
 import { WebhookTables } from './webhook-tables.ts';
 import { SLOTS, WebhookWorker } from './webhook-worker.ts';
-import type { WebhookHandlers } from '../../server/admin/admin-service.ts';
 import { REAL_CLOCK, REAL_RANDOM, REAL_TIMERS } from '../system/real-time.ts';
+import type { AdminHandlers } from '../admin/admin-calls.ts';
+
+export type WebhookHandlers = Pick<
+  AdminHandlers,
+  | 'addWebhook'
+  | 'listWebhooks'
+  | 'removeWebhook'
+  | 'testWebhook'
+  | 'rotateWebhook'
+  | 'resumeWebhook'
+  | 'listWebhookDeliveries'
+  | 'replayWebhook'
+>;
 
 interface WebhooksParts {
   readonly target: DatabaseTarget;

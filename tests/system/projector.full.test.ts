@@ -14,11 +14,11 @@ import {
 import { REAL_CLOCK, REAL_TIMERS } from '../../services/system/real-time.ts';
 import { Database } from '../../services/database/database.ts';
 import type { DatabaseTarget } from '../../services/database/database-target.ts';
-import type { BrokerJournal } from '../../services/projections/contract.ts';
 import { ProjectedTables } from '../../services/projections/projected-tables.ts';
 import { Projector } from '../../services/projections/projector.ts';
 import { IdentityBench } from './identity-bench.ts';
 import { StandingDatabase } from './standing-database.ts';
+import type { BrokerJournal } from '../../services/consumers/broker-queries.ts';
 
 const answers = {
   journal: codecOf(JournalAnswerSchema),

@@ -1,0 +1,44 @@
+/** Connects the backup schedule (services/backup) to a running node. */
+import { fileURLToPath } from 'node:url';
+import type { Logger } from '../../core/observe.ts';
+import { threadFile } from '../../core/thread-file.ts';
+import type { Stores } from '../../gateways/stores.ts';
+import type { BackupProcess } from '../../services/backup/backup-work.ts';
+import { Backups } from '../../services/backup/backups.ts';
+import { BrokerReader } from '../broker-client/broker-reader.ts';
+import type { Config } from '../config/config-table.ts';
+import { envNameOf, settingsIn } from '../config/config.ts';
+import type { Cluster } from '../storage/cluster.ts';
+import type { StoreCalls } from '../threads/store-thread.ts';
+
+const PROGRAM = fileURLToPath(threadFile('./backup-process', import.meta.url));
+
+interface BackupsOptions {
+  readonly config: Config;
+  readonly cluster: Cluster;
+  readonly store: StoreCalls;
+  /** Created on first use. */
+  readonly stores: () => Promise<Stores>;
+  readonly log: Logger;
+}
+
+export function createBackups({ config, cluster, store, stores, log }: BackupsOptions): Backups {
+  return new Backups({
+    config,
+    env: process.env,
+    backupProcess: { path: PROGRAM, inherited: () => inheritedFrom(config) },
+    cluster,
+    store,
+    journal: async () => new BrokerReader(await stores()).standing,
+    log,
+  });
+}
+
+function inheritedFrom(config: Config): ReturnType<BackupProcess['inherited']> {
+  const settings = [...settingsIn(config)];
+  const environment = Object.entries(process.env).filter(([name]) => !name.startsWith('PARLEY_'));
+  return {
+    settings: Object.fromEntries(settings.map(([name, text]) => [envNameOf(name), text])),
+    environment: Object.fromEntries(environment),
+  };
+}

@@ -1,0 +1,59 @@
+/** The interface between backups and the node whose data they copy or restore. The server implements it. */
+import type { Logger } from '../../core/observe.ts';
+import type { AdminCalls } from '../admin/admin-calls.ts';
+import type { BrokerJournal } from '../consumers/broker-queries.ts';
+import type { DatabaseTarget } from '../database/database-target.ts';
+import type { Secret } from '../system/secret.ts';
+
+/** The server settings that backups use. */
+export interface BackupSettings {
+  readonly dataDir: string;
+  readonly keyFile: string;
+  readonly nodeId: number;
+  readonly clusterNodes: readonly string[];
+  readonly backupTo: Secret;
+  readonly backupMs: number;
+  readonly mediaDir: string;
+  readonly mediaS3Url: Secret;
+  readonly logUrl: Secret;
+  readonly diskFreePercentMin: number;
+}
+
+/** The conversations of a data directory, opened without a server. */
+export interface OpenedStore {
+  readonly shards: number;
+  readonly broker: { readonly standing: BrokerJournal };
+  close(): Promise<void>;
+}
+
+export interface BackupNode {
+  readonly config: BackupSettings;
+  /** The version of this program. */
+  readonly version: string;
+  /** False for a node that only stores conversations. */
+  readonly hasAccounts: boolean;
+  /** The name of the file that holds the cluster's identity. A server does not start on data that lacks it. */
+  readonly clusterFile: string;
+  /** Returns the same node with another data directory. */
+  at(dataDir: string): BackupNode;
+  /** Returns a standalone node with its own database in another data directory. */
+  standaloneAt(dataDir: string): BackupNode;
+  /** Calls the running server, or handles the calls in this process if no server is running. */
+  withAdmin<T>(work: (admin: AdminCalls) => Promise<T>): Promise<T>;
+  /** Locks the data directory. Throws while another process owns it. */
+  takeDataDirectory(): { release(): void };
+  /** Whether a data directory with these entries holds no data yet. */
+  isUnused(names: readonly string[]): boolean;
+  /** Reads the cluster's identity with the secret from the key file. */
+  readCluster(secret: Uint8Array): { readonly clusterId: Uint8Array; readonly epoch: number };
+  /** Starts the embedded PostgreSQL if necessary, until `close` is called. */
+  openAccountsDatabase(): Promise<{
+    readonly target: DatabaseTarget;
+    readonly close: () => Promise<void>;
+  }>;
+  /** Throws if the settings specify a log engine, because restored logs are local. */
+  mustNameNoEngine(): void;
+  /** Starts a new epoch on restored data. Rejects with SHARD_UNAVAILABLE if some shards are stored only on other nodes. */
+  recover(log: Logger): Promise<void>;
+  openStore(log: Logger): Promise<OpenedStore>;
+}

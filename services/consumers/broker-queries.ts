@@ -1,0 +1,47 @@
+/** The broker queries that services use to read conversations. The server implements them over its Links. */
+import type { Fields, Plain } from '../../proto/codec.ts';
+import type { StandingAnswer } from '../../proto/gen/parley/broker/v1/link_pb.ts';
+import type * as messages from '../../proto/gen/parley/client/v1/messages_pb.ts';
+import type { Member, Row } from '../../proto/gen/parley/v1/types_pb.ts';
+import type { Journal } from './contract.ts';
+
+/** The position up to which a conversation's rows have been copied (StandingQuery in link.proto). */
+export interface Reached {
+  readonly through: number;
+  readonly changesThrough: number;
+}
+
+export interface BrokerJournal extends Journal {
+  /** Returns undefined if the conversation does not exist. */
+  standing(conversation: Uint8Array, reached: Reached): Promise<Plain<StandingAnswer> | undefined>;
+}
+
+export type Page<Req, Res> = (
+  key: Uint8Array,
+  request: Fields<Req>,
+  user?: Uint8Array,
+) => Promise<Plain<Res>>;
+
+export interface ConversationPages {
+  readonly messages: Page<messages.ListMessagesRequest, messages.ListMessagesResponse>;
+  readonly rows: Page<messages.ListRowsRequest, messages.ListRowsResponse>;
+  readonly reactions: Page<messages.ListReactionsRequest, messages.ListReactionsResponse>;
+}
+
+export interface BrokerQueries {
+  /** Pages of a conversation as a given user sees it, or the whole conversation if no user is given. */
+  readonly pages: ConversationPages;
+  /** The current state of conversations, for readers that keep their own copy. */
+  readonly standing: BrokerJournal;
+  /**
+   * Rejects with FEATURE_DISABLED while the cluster includes a node running an older version. `key` is any ID in the
+   * shard that must support the level.
+   */
+  mustKnow(key: Uint8Array, level?: number): Promise<void>;
+  /** Returns the conversations that the user is or was a member of. */
+  placesOf(user: Uint8Array): Promise<readonly Uint8Array[]>;
+  /** Returns the current members. */
+  membersOf(conversation: Uint8Array): Promise<readonly Plain<Member>[]>;
+  /** Yields the rows that were erased while under a hold, page by page. */
+  heldRows(conversation: Uint8Array): AsyncGenerator<Plain<Row>>;
+}
