@@ -6,8 +6,8 @@
  * spread over more Links.
  */
 import { LAN_TICKS } from '../../broker/runtime/store-options.ts';
-import { CONNECTION_SETTINGS } from '../../server/config/connection-settings.ts';
 import type { Shape, StoreTraffic, Traffic } from './traffic.ts';
+import { CONFIG_TABLE } from '../../server/config/config-table.ts';
 
 /** A node has one of each thread, so each can use at most one core. `nodes` runs the Links to other nodes. */
 export const THREADS = ['gateway', 'store', 'nodes', 'main'] as const;
@@ -70,7 +70,7 @@ export function workOf(traffic: Traffic, demand: Demand, gatherMs: number): read
     (rate * (store.led.marks + store.receipts)) / nodes;
   const recordsOf = (store: StoreTraffic): number =>
     store.led.messages === 0 ? 0 : rowsOf(store) + marksOf(store) + PROGRESS_PER_SECOND;
-  const pings = (demand.connections / nodes) * (1000 / CONNECTION_SETTINGS.pingIntervalMs.default);
+  const pings = (demand.connections / nodes) * (1000 / CONFIG_TABLE.pingIntervalMs.default);
   const [rows, marks] = [sumOf(stores, rowsOf), sumOf(stores, marksOf)];
   const records = sumOf(stores, recordsOf);
   const slabs = sumOf(stores, (store) => gathered(recordsOf(store)));

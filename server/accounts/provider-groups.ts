@@ -15,10 +15,10 @@ import { Tasks } from '../../core/tasks.ts';
 import type { Stores } from '../../gateways/stores.ts';
 import type { AuditLog } from '../../services/audit/contract.ts';
 import { BrokerReader } from '../broker-client/broker-reader.ts';
-import { chatGroupIn, type SignInConfig } from '../config/sign-in-settings.ts';
+import { chatGroupIn, type Config } from '../config/config-table.ts';
 
 interface ProviderGroupsParts {
-  readonly config: Pick<SignInConfig, 'oidcChatGroups'>;
+  readonly config: Pick<Config, 'oidcChatGroups'>;
   /** Returns undefined while the node is starting. */
   readonly chats: () => Stores | undefined;
   readonly audit: Pick<AuditLog, 'note'>;

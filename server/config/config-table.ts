@@ -6,17 +6,12 @@
 import { isAddressRange } from '../../gateways/client-addresses.ts';
 import { FEATURES } from '../../gateways/api/offered.ts';
 import { PORT, choice, integer, live, path, site, text, type EntryOf } from './config-entry.ts';
-import { BACKUP_SETTINGS, type BackupConfig } from './backup-settings.ts';
-import { BOT_SETTINGS, type BotConfig } from './bot-settings.ts';
-import { CONNECTION_SETTINGS, type ConnectionConfig } from './connection-settings.ts';
-import { LOG_SETTINGS, type LogConfig } from './log-settings.ts';
-import { MEDIA_SETTINGS, type MediaConfig } from './media-settings.ts';
-import { SNAPSHOT_SETTINGS, type SnapshotConfig } from './snapshot-settings.ts';
-import { EVENT_SETTINGS, type EventConfig } from './event-settings.ts';
-import { PUSH_SETTINGS, type PushConfig } from './push-settings.ts';
 import type { Secret } from '../../services/system/secret.ts';
-import { SIGN_IN_SETTINGS, type SignInConfig } from './sign-in-settings.ts';
 import { DAY, GIB, KIB, MIB, MINUTE } from '../../core/units.ts';
+import { isLogUrl } from '../storage/open-log-engine.ts';
+import { SNAPSHOT_LIMITS } from '../../broker/runtime/snapshots/contract.ts';
+import { decodeId, encodeId } from '../../core/ids.ts';
+import { isKafkaUrl } from '../../services/kafka/kafka-url.ts';
 
 /** A node's roles: storing conversations, serving users, and sending notifications. */
 export type Role = 'broker' | 'gateway' | 'worker';
@@ -24,16 +19,7 @@ export type SignupMode = 'open' | 'invite' | 'closed';
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal' | 'silent';
 
 /** All settings, fully populated and frozen. The names are the flag names in camel case. */
-export interface Config
-  extends ConnectionConfig,
-    EventConfig,
-    MediaConfig,
-    LogConfig,
-    SnapshotConfig,
-    PushConfig,
-    BotConfig,
-    SignInConfig,
-    BackupConfig {
+export interface Config {
   readonly host: string;
   readonly httpPort: number;
   readonly wsPort: number;
@@ -98,6 +84,68 @@ export interface Config
   readonly loginFailuresMax: number;
   readonly loginWindowMs: number;
   readonly auditMs: number;
+  readonly backupTo: Secret;
+  readonly backupMs: number;
+  readonly mediaDir: string;
+  readonly mediaS3Url: Secret;
+  readonly mediaCdnUrl: string;
+  readonly mediaFileBytesMax: number;
+  readonly mediaUserBytesMax: number;
+  readonly mediaTypes: readonly string[];
+  readonly mediaRetentionMs: number;
+  readonly mediaScanCommand: string;
+  readonly mediaPriority: 'low' | 'normal';
+  readonly cardsPrivate: 'off' | 'on';
+  readonly logUrl: Secret;
+  readonly snapshotBytesMin: number;
+  readonly snapshotKeptMs: number;
+  readonly passwords: 'on' | 'off';
+  readonly oidcIssuer: string;
+  readonly oidcClientId: string;
+  readonly oidcClientSecret: Secret;
+  readonly oidcClientAuth: 'auto' | 'basic' | 'post';
+  readonly oidcName: string;
+  readonly oidcLink: 'off' | 'email' | 'username';
+  readonly oidcUsernameDomain: string;
+  readonly oidcTrustedEmailDomains: readonly string[];
+  readonly oidcGroupsClaim: string;
+  readonly oidcRequiredGroup: string;
+  readonly oidcAdminGroup: string;
+  readonly oidcChatGroups: readonly string[];
+  readonly secondFactor: 'optional' | 'required';
+  readonly smtpUrl: Secret;
+  readonly mailFrom: string;
+  readonly signupDomains: readonly string[];
+  readonly signupsPerHour: number;
+  readonly webhookPrivate: 'off' | 'on';
+  readonly kafkaUrl: Secret;
+  readonly pushContact: string;
+  readonly pushPrivate: 'off' | 'on';
+  readonly apnsTopic: string;
+  readonly apnsKeyFile: string;
+  readonly apnsKeyId: string;
+  readonly apnsTeamId: string;
+  readonly apnsCertFile: string;
+  readonly apnsUrl: string;
+  readonly fcmAccountFile: string;
+  readonly fcmUrl: string;
+  readonly pushCanary: string;
+  readonly sendHookUrl: string;
+  readonly sendHookSecret: Secret;
+  readonly sendHookUnanswered: 'send' | 'refuse';
+  readonly helloTimeoutMs: number;
+  readonly pingIntervalMs: number;
+  readonly pingTimeoutMs: number;
+  readonly frameRate: number;
+  readonly frameBurst: number;
+  readonly requestRate: number;
+  readonly rateLimits: 'on' | 'off';
+  readonly redisUrl: Secret;
+  readonly inflightRequestsMax: number;
+  readonly inflightSendsMax: number;
+  readonly socketBufferSoftBytes: number;
+  readonly socketBufferHardBytes: number;
+  readonly connectionsMax: number;
 }
 
 type ConfigTable = { readonly [N in keyof Config]: EntryOf<Config[N]> };
@@ -105,6 +153,10 @@ type ConfigTable = { readonly [N in keyof Config]: EntryOf<Config[N]> };
 /** Matches a node's number and the address at which other nodes reach it. */
 export const CLUSTER_NODE: RegExp = /^(\d{1,3})=([A-Za-z0-9.:_-]+:\d{1,5})$/;
 const HOST = /^[A-Za-z0-9.:_-]+$/;
+const ONE_LINE = /^[^\p{Cc}]{0,200}$/u;
+const DOMAIN = /^([\p{L}\p{N}_-]+\.)*[\p{L}\p{N}_-]+$/u;
+const APPLE_ID = /^[A-Z0-9]{0,20}$/;
+const URL_OF_SERVICE = /^https?:\/\/[^\s/?#]+$/;
 
 /** Sections exist for readers of docs/reference/configuration.md, and list their settings in this order. */
 export const CONFIG_TABLE: ConfigTable = {
@@ -260,7 +312,20 @@ export const CONFIG_TABLE: ConfigTable = {
     ['off', 'on'],
     'Whether to copy conversations, members and messages to tables in the `parley_tables` schema of the accounts database. Unlike in the data directory, messages in these tables are not encrypted: anyone with database access can read them.',
   ),
-  ...BACKUP_SETTINGS,
+  backupTo: {
+    type: 'secret',
+    default: '',
+    unit: 'absolute path or URL',
+    pattern: /^$|^\/|^(s3|https?):\/\/\S+$/,
+    reloadable: false,
+    doc: 'Destination for scheduled backups ([Backup and restore](../operate/backup-and-restore.md)): a directory on another disk, or a bucket such as `https://KEY:SECRET@s3.example.org/bucket/folder?region=eu-central-1`. Each server needs its own folder; cluster nodes each create one. If empty, scheduled backups are disabled.',
+  },
+  backupMs: integer(
+    60 * MINUTE,
+    'ms',
+    { min: 1_000, max: 30 * DAY },
+    'Interval between scheduled backups. Backups are incremental.',
+  ),
   upgrade: choice(
     ['finish', 'hold'],
     'How a new version treats data from an older version. `hold` allows rollback: nothing is written in a newer format, and features that need one are rejected. After one start with `finish`, older versions cannot open the data ([Upgrades](../operate/upgrades.md)).',
@@ -415,16 +480,193 @@ export const CONFIG_TABLE: ConfigTable = {
       'Retention period for messages that no recipient has received (2592000000 is 30 days). They are deleted within a day. 0 keeps them. Must be the same on every node.',
     ),
   ),
-  ...MEDIA_SETTINGS,
-  ...LOG_SETTINGS,
-  ...SNAPSHOT_SETTINGS,
+  mediaDir: path(
+    '',
+    'Directory for uploaded files, which are encrypted at rest. If empty, `media` in the data directory is used. A cluster needs a shared directory, such as a network drive, or `PARLEY_MEDIA_S3_URL`; otherwise uploads are disabled.',
+  ),
+  mediaS3Url: {
+    type: 'secret',
+    default: '',
+    unit: 'URL',
+    pattern: /^$|^https?:\/\/[^\s:/@]+:[^\s@]+@[^\s/@]+\/[^\s/?]+\/?(\?region=[\w-]+)?$/,
+    reloadable: false,
+    doc: 'URL of an S3-compatible bucket for uploaded files: `https://KEY:SECRET@s3.example.org/bucket?region=eu-central-1`. Clients access the bucket directly, so it must be reachable from them. Its CORS rules must allow `GET` and `PUT` with the `x-amz-checksum-sha256` header from the web client’s origin. If empty, files are stored in a directory.',
+  },
+  mediaCdnUrl: site(
+    'URL of a CDN in front of this server or the bucket, used for downloads. The CDN must forward paths and query strings unchanged and include both in its cache key. If empty, files are downloaded directly.',
+  ),
+  mediaFileBytesMax: live(
+    integer(2 * GIB, 'bytes', { min: 1, max: 80_000_000_000 }, 'Maximum size of an uploaded file.'),
+  ),
+  mediaUserBytesMax: live(
+    integer(
+      20 * GIB,
+      'bytes',
+      { min: 0, max: 1_000_000_000_000_000 },
+      'Storage quota per user. Uploads above it fail with QUOTA_EXCEEDED.',
+    ),
+  ),
+  mediaTypes: {
+    type: 'list',
+    default: ['*'],
+    unit: 'types',
+    pattern: /^(\*|[a-z]+\/\*|[a-z]+\/[a-z0-9.+-]+)$/,
+    reloadable: true,
+    doc: 'Allowed media types for uploads, as declared by the sender, such as `image/*,application/pdf`. `*` allows all types. If empty, uploads are disabled.',
+  },
+  mediaRetentionMs: live(
+    integer(
+      0,
+      'ms',
+      { min: 0, max: 36_500 * DAY },
+      'File retention period. Older files are deleted, and their messages remain. 0 keeps files as long as a message references them.',
+    ),
+  ),
+  mediaScanCommand: text(
+    '',
+    /^[^\n]*$/,
+    'command',
+    'Shell command that scans each file before it becomes available, such as `clamdscan --no-summary -`. It reads the file from standard input and must exit with 0 to accept it or 1 to reject it. End-to-end encrypted files cannot be scanned. If empty, files are not scanned.',
+  ),
+  mediaPriority: choice(
+    ['low', 'normal'],
+    'CPU priority of the processes that create thumbnails, video renditions and the images of link previews. `low` keeps message latency down. Use `normal` if other programs keep every core busy, because each image then waits 15 s for a retry at normal priority, and videos get no renditions.',
+  ),
+  cardsPrivate: choice(
+    ['off', 'on'],
+    'Whether to generate link previews for loopback and private network addresses. With `on`, any user can see the titles and images of internal pages that this server can reach. `PARLEY_FEATURES_OFF=cards` disables all link previews.',
+  ),
+  logUrl: {
+    type: 'secret',
+    default: '',
+    unit: 'postgres:// or kafka:// URL',
+    pattern: { test: (text) => text === '' || isLogUrl(text) },
+    reloadable: false,
+    doc: 'URL of the [log engine](../operate/log-engines.md) for a new cluster. Must be the same on every node. To migrate existing logs, use `parley log move`, which saves the address; this setting then overrides the saved address. If empty, nodes use the saved address or store the logs locally.',
+  },
+  snapshotBytesMin: integer(
+    SNAPSHOT_LIMITS.bytesMin,
+    'bytes',
+    { min: KIB, max: 1024 * GIB },
+    'Log growth that triggers a new shard [snapshot](../operate/log-engines.md#snapshots) when a log engine is used. The growth must also be at least half the size of the previous snapshot. A snapshot is taken after 12 hours regardless.',
+  ),
+  snapshotKeptMs: integer(
+    SNAPSHOT_LIMITS.keptMs,
+    'ms',
+    { min: 0, max: 360 * MINUTE },
+    'How long superseded records and snapshots are retained for nodes that are still reading them.',
+  ),
   signup: live(
     choice(
       ['open', 'invite', 'closed'],
       'Who can sign up: anyone, users with an invite code, or no one.',
     ),
   ),
-  ...SIGN_IN_SETTINGS,
+  passwords: choice(
+    ['on', 'off'],
+    'Whether users can sign up and sign in with a username and password. With `off`, only single sign-on (`PARLEY_OIDC_ISSUER`) is available. Existing sessions remain valid.',
+  ),
+  oidcIssuer: text(
+    '',
+    /^$|^https?:\/\/[^\s?#@]+$/,
+    'URL',
+    'Issuer URL of the OpenID Connect provider for [single sign-on](../administer/sso.md) (SSO), such as https://login.example.org/realms/staff. If empty, SSO is disabled.',
+  ),
+  oidcClientId: text('', ONE_LINE, '', 'OpenID Connect client ID.'),
+  oidcClientSecret: {
+    type: 'secret',
+    default: '',
+    unit: 'secret',
+    pattern: ONE_LINE,
+    reloadable: false,
+    doc: 'OpenID Connect client secret. If empty, Parley acts as a public client identified only by its redirect URIs, which the provider must allow.',
+  },
+  oidcClientAuth: choice(
+    ['auto', 'basic', 'post'],
+    'How Parley sends the client secret. `basic`: in the Authorization header (`client_secret_basic`). `post`: in the request body (`client_secret_post`). `auto`: in the header, unless the provider does not support that.',
+  ),
+  oidcName: text(
+    '',
+    ONE_LINE,
+    'name',
+    'Provider name on the sign-in button. `Example Inc.` is shown as “Sign in with Example Inc.”.',
+  ),
+  oidcLink: choice(
+    ['off', 'email', 'username'],
+    'How single sign-on identities are linked to existing accounts. `email`: by the email address that the provider has verified. `username`: by the provider’s `preferred_username`; use this only if users cannot choose their own username at the provider. `off`: no linking, so every user gets a new account.',
+  ),
+  oidcUsernameDomain: text(
+    '',
+    /^$|^([\w-]+\.)*[\w-]+$/,
+    'domain',
+    'For `PARLEY_OIDC_LINK=username` with a [provider](../administer/sso.md#provider-setup) whose usernames look like addresses. With `example.org`, `vera@example.org` links to the account `vera`, and usernames without that domain link to no account.',
+  ),
+  oidcTrustedEmailDomains: {
+    type: 'list',
+    default: [],
+    unit: 'domains',
+    pattern: DOMAIN,
+    reloadable: false,
+    doc: 'Addresses in these domains count as verified even if the [provider](../administer/sso.md#provider-setup) does not send `email_verified: true`. Set this only if users cannot choose their own address at the provider: with `PARLEY_OIDC_LINK=email`, they could otherwise take over any account in these domains.',
+  },
+  oidcGroupsClaim: text(
+    'groups',
+    ONE_LINE,
+    'claim',
+    'Claim that lists the user’s groups at the identity provider.',
+  ),
+  oidcRequiredGroup: text(
+    '',
+    ONE_LINE,
+    'group',
+    'Identity provider group that users must belong to in order to sign in. If empty, all users of the provider can sign in.',
+  ),
+  oidcAdminGroup: text(
+    '',
+    ONE_LINE,
+    'group',
+    'Identity provider group whose members are [admins](../administer/audit.md). Each single sign-on grants the `admin` role to members and revokes it from other users. If empty, roles are assigned only with `parley user role`.',
+  ),
+  oidcChatGroups: {
+    type: 'list',
+    default: [],
+    unit: 'pairs like crew=cnv_…',
+    pattern: { test: (pair) => chatGroupIn(pair) !== undefined },
+    reloadable: true,
+    doc: 'Maps identity provider groups to the IDs of Parley groups that [sync with them](../administer/sso.md#group-sync): `crew=cnv_…,office=cnv_…`. Each single sign-on adds the user to these groups or removes them. `parley group list` shows the IDs.',
+  },
+  secondFactor: choice(
+    ['optional', 'required'],
+    'Whether password sign-ins require [two-factor authentication](../administer/passwords-and-2fa.md#two-factor-authentication) (2FA) with an authenticator app or passkey. With `required`, users without 2FA must set it up at their next sign-in. For single sign-on, the identity provider handles 2FA.',
+  ),
+  smtpUrl: {
+    type: 'secret',
+    default: '',
+    unit: 'smtp:// or smtps:// URL',
+    pattern: /^$|^smtps?:\/\/[^\s/?#]+\/?$/,
+    reloadable: false,
+    doc: 'URL of the SMTP server for [outgoing email](../administer/passwords-and-2fa.md#email-and-password-reset), such as smtp://parley:secret@mail.example.org (port 587) or smtps://… (port 465). Percent-encode special characters in the password, such as `%40` for `@`. Passwords are sent only over TLS. If empty, no email is sent.',
+  },
+  mailFrom: text(
+    '',
+    /^$|^[^\s@<>]+@[^\s@<>]+$|^[^<>\p{Cc}]*<[^\s@<>]+@[^\s@<>]+>$/u,
+    'address',
+    'Sender address for outgoing email, such as `Parley <chat@example.org>`.',
+  ),
+  signupDomains: {
+    type: 'list',
+    default: [],
+    unit: 'domains',
+    pattern: DOMAIN,
+    reloadable: false,
+    doc: 'Email domains allowed to sign up: `example.org,example.com`. New users must verify their address with an emailed code. With Google as the identity provider, every sign-in also requires a Google Workspace account in one of these domains. If empty, no email address is required.',
+  },
+  signupsPerHour: integer(
+    100,
+    'accounts',
+    { min: 1, max: 1_000_000 },
+    'Maximum sign-ups per hour from one public address, per node. Private network addresses are exempt. Behind a proxy, set `PARLEY_TRUSTED_PROXIES` so that clients can be distinguished.',
+  ),
   tokenIssuer: text(
     'parley',
     /^[\x21-\x7e]{1,200}$/,
@@ -486,8 +728,178 @@ export const CONFIG_TABLE: ConfigTable = {
   auditMs: live(
     integer(365 * DAY, 'ms', { min: DAY, max: 3650 * DAY }, 'Audit log retention period.'),
   ),
-  ...EVENT_SETTINGS,
-  ...PUSH_SETTINGS,
-  ...BOT_SETTINGS,
-  ...CONNECTION_SETTINGS,
+  webhookPrivate: choice(
+    ['off', 'on'],
+    'Whether webhooks (`parley webhook`) may use loopback addresses, private network addresses and unencrypted HTTP.',
+  ),
+  kafkaUrl: {
+    type: 'secret',
+    default: '',
+    unit: 'kafka:// URL',
+    pattern: { test: (text) => text === '' || isKafkaUrl(text) },
+    reloadable: false,
+    doc: 'URL of a Kafka cluster that receives all events as CloudEvents, such as kafkas://parley:secret@one.example:9093,two.example:9093/parley?sasl=scram-sha-512&ca=/etc/parley/kafka-ca.pem. `kafkas` enables TLS, the path is the topic prefix (`parley.message-events`), `sasl` is plain, scram-sha-256 or scram-sha-512, and `ca` is the certificate of a private CA. If empty, no events are sent to Kafka.',
+  },
+  pushContact: text(
+    '',
+    /^$|^mailto:[^\s@]+@[^\s@]+$|^https:\/\/\S+$/,
+    'mailto: or https:',
+    'Contact address for push service operators, such as mailto:admin@example.org. If empty, `PARLEY_PUBLIC_URL` is used if it is an https URL with a public host name, otherwise a placeholder. Apple rejects notifications for Safari if the contact has an internal domain.',
+  ),
+  pushPrivate: choice(
+    ['off', 'on'],
+    'Whether push endpoints may use loopback addresses, private network addresses and unencrypted HTTP. Users supply these endpoints. Use `on` for a self-hosted UnifiedPush server on the same network.',
+  ),
+  apnsTopic: text(
+    '',
+    /^[A-Za-z0-9.-]{0,200}$/,
+    'bundle id',
+    'Bundle ID of the iOS app that receives notifications.',
+  ),
+  apnsKeyFile: path(
+    '',
+    'APNs authentication key file (.p8) from Apple. Requires `PARLEY_APNS_KEY_ID` and `PARLEY_APNS_TEAM_ID`.',
+  ),
+  apnsKeyId: text('', APPLE_ID, '', 'APNs key ID (10 characters).'),
+  apnsTeamId: text('', APPLE_ID, '', 'Apple developer team ID (10 characters).'),
+  apnsCertFile: path(
+    '',
+    'PEM file with the app’s APNs certificate and private key, as an alternative to the key file.',
+  ),
+  apnsUrl: text(
+    'https://api.push.apple.com',
+    URL_OF_SERVICE,
+    'URL',
+    'APNs endpoint for iOS notifications. Development builds need https://api.sandbox.push.apple.com.',
+  ),
+  fcmAccountFile: path(
+    '',
+    'JSON key file of a Firebase service account that can send notifications to the Android app.',
+  ),
+  fcmUrl: text(
+    'https://fcm.googleapis.com',
+    URL_OF_SERVICE,
+    'URL',
+    'FCM endpoint for Android notifications.',
+  ),
+  pushCanary: text(
+    '',
+    /^$|^dev_[0-9a-z]{26}$/,
+    'device id',
+    'ID of a test device that receives one notification per minute, so that `parley_push_answers_total` reveals delivery failures.',
+  ),
+  sendHookUrl: text(
+    '',
+    /^$|^https?:\/\/[^\s/?#@]+([/?#]\S*)?$/,
+    'URL without a user name',
+    'URL of a [hook](../build/bots.md#moderation-hook) that can reject or modify each message before it is sent. Every send waits up to 300 ms for the response. If empty, no hook is called.',
+  ),
+  sendHookSecret: {
+    type: 'secret',
+    default: '',
+    unit: 'secret of 16 characters or more',
+    pattern: /^$|^.{16,}$/,
+    reloadable: false,
+    doc: 'Secret that signs requests to `PARLEY_SEND_HOOK_URL`. Required if that URL is set.',
+  },
+  sendHookUnanswered: choice(
+    ['send', 'refuse'],
+    'Whether messages are allowed or rejected while `PARLEY_SEND_HOOK_URL` is not responding.',
+  ),
+  helloTimeoutMs: integer(
+    5_000,
+    'ms',
+    { min: 100, max: 60_000 },
+    'Time allowed for a new connection to send its hello frame.',
+  ),
+  pingIntervalMs: integer(
+    25_000,
+    'ms',
+    { min: 100, max: 300_000 },
+    'Interval between pings on an open connection.',
+  ),
+  pingTimeoutMs: integer(
+    10_000,
+    'ms',
+    { min: 100, max: 300_000 },
+    'Time to wait for a pong before the connection is considered dead.',
+  ),
+  frameRate: integer(
+    200,
+    'frames/s',
+    { min: 1, max: 1_000_000 },
+    'Sustained rate limit per connection, in frames per second. All connections of a user together have the same per-minute request limit as a single connection.',
+  ),
+  frameBurst: integer(
+    1_000,
+    'frames',
+    { min: 1, max: 1_000_000 },
+    'Maximum burst of frames per connection.',
+  ),
+  requestRate: live(
+    integer(
+      600,
+      'requests/min',
+      { min: 1, max: 10_000_000 },
+      'Rate limit for HTTP requests per minute, across all protocols. It applies per user, or per address (IPv6: /64 network) for unauthenticated requests. Further requests fail with RATE_LIMITED. Sign-ins over live connections also count. The same limit applies to invalid tokens per address.',
+    ),
+  ),
+  rateLimits: live(
+    choice(
+      ['on', 'off'],
+      'Whether to enforce per-minute rate limits for each user and address across all connections and protocols. Per-connection burst limits and failed sign-in limits always apply.',
+    ),
+  ),
+  redisUrl: {
+    type: 'secret',
+    default: '',
+    unit: 'redis:// URLs',
+    pattern: /^$|^rediss?:\/\/[^\s,]+(,rediss?:\/\/[^\s,]+)*$/,
+    reloadable: false,
+    doc: 'URL of a Redis (or Valkey) server for shared rate limit counters, such as rediss://parley:secret@redis.example:6379/0 (`rediss` enables TLS). With Redis, limits per user and per address apply to the whole cluster. Comma-separated URLs of Redis Cluster nodes or Sentinels are tried in order. The user, password and database apply to Redis; for Sentinels, add `?sentinelPassword=…`, `sentinelUsername` or `sentinelMaster` if needed. Presence is also published to Redis for other programs (`PARLEY_PRESENCE`). The server keeps running if Redis is unavailable. If empty, each node enforces limits separately.',
+  },
+  inflightRequestsMax: integer(
+    256,
+    'requests',
+    { min: 1, max: 65_536 },
+    'Maximum in-flight requests per connection.',
+  ),
+  inflightSendsMax: integer(
+    32,
+    'sends',
+    { min: 1, max: 32 },
+    'Maximum in-flight sends per connection and conversation. This is also the deduplication window for retried sends.',
+  ),
+  socketBufferSoftBytes: integer(
+    MIB,
+    'bytes',
+    { min: 16 * KIB, max: GIB },
+    'Send buffer size above which messages to a slow connection are replaced by gaps that the client fetches later.',
+  ),
+  socketBufferHardBytes: integer(
+    4 * MIB,
+    'bytes',
+    { min: 32 * KIB, max: GIB },
+    'Send buffer size at which a slow connection is closed with SLOW_CONSUMER.',
+  ),
+  connectionsMax: integer(
+    100_000,
+    'connections',
+    { min: 1, max: 10_000_000 },
+    'Maximum live connections per process. Further connections are rejected with TOO_MANY_CONNECTIONS.',
+  ),
 };
+
+/**
+ * Parses one pair from PARLEY_OIDC_CHAT_GROUPS. Returns undefined if the text is not a valid pair. The provider's group
+ * name may itself contain `=`.
+ */
+export function chatGroupIn(
+  pair: string,
+): { readonly group: string; readonly conversationId: string } | undefined {
+  const at = pair.lastIndexOf('=');
+  const group = pair.slice(0, Math.max(0, at)).trim();
+  const raw = decodeId('cnv', pair.slice(at + 1).trim());
+  if (group === '' || raw === undefined) return undefined;
+  return { group, conversationId: encodeId('cnv', raw) };
+}
