@@ -12,26 +12,26 @@ import { parseSync } from 'oxc-parser';
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
 /** Most specific first. A file belongs to the first folder in this list that contains it. */
-const ROOMS = [
+const MODULES = [
   'broker/consensus', 'broker/conversation', 'broker/account', 'broker/fanout', 'broker/placement', 'broker/runtime', 'broker/service',
   'gateways/api', 'gateways/protocol', 'gateways', 'services', 'storage-engine', 'core', 'proto', 'server', 'cli', 'clients/sdk', 'clients/web', 'bench', 'conformance', 'tools', 'tests',
 ] as const; // biome-ignore format: a list
-type Room = (typeof ROOMS)[number];
+type Module = (typeof MODULES)[number];
 
-const PURE_BROKER: readonly Room[] = [
+const PURE_BROKER: readonly Module[] = [
   'broker/consensus',
   'broker/conversation',
   'broker/account',
   'broker/fanout',
   'broker/placement',
 ];
-const PURE: ReadonlySet<Room> = new Set<Room>([
+const PURE: ReadonlySet<Module> = new Set<Module>([
   ...PURE_BROKER,
   'gateways/api',
   'gateways/protocol',
 ]);
 
-const MAY_IMPORT: Readonly<Record<Room, readonly Room[]>> = {
+const MAY_IMPORT: Readonly<Record<Module, readonly Module[]>> = {
   core: [],
   proto: [],
   'storage-engine': ['core'],
@@ -73,11 +73,11 @@ const MAY_IMPORT: Readonly<Record<Room, readonly Room[]>> = {
   bench: ['core', 'proto', 'clients/sdk'],
   conformance: ['proto'],
   tools: ['core', 'proto', 'clients/sdk', 'cli'],
-  tests: ROOMS,
+  tests: MODULES,
 };
 
 /** Additional imports that are allowed only as type-only imports. */
-const MAY_IMPORT_TYPES: Readonly<Partial<Record<Room, readonly Room[]>>> = {
+const MAY_IMPORT_TYPES: Readonly<Partial<Record<Module, readonly Module[]>>> = {
   'broker/consensus': ['proto'],
   'broker/conversation': ['proto'],
   'broker/account': ['proto'],
@@ -86,6 +86,49 @@ const MAY_IMPORT_TYPES: Readonly<Partial<Record<Room, readonly Room[]>>> = {
   'gateways/api': ['proto'],
   'gateways/protocol': ['proto'],
 };
+
+/** The services that each service may import. Every folder in services/ needs a row, and the table must be acyclic. */
+const SERVICE_MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
+  admin: [],
+  database: [],
+  outside: [],
+  system: [],
+  audit: ['database'],
+  consumers: ['database'],
+  identity: ['audit', 'database', 'outside'],
+  media: ['database', 'outside', 'system'],
+  search: ['admin', 'consumers', 'database', 'system'],
+  bots: ['consumers', 'database', 'identity', 'outside', 'system'],
+  projections: ['admin', 'consumers', 'database', 'identity', 'system'],
+  push: ['admin', 'consumers', 'database', 'identity', 'outside', 'system'],
+  privacy: ['audit', 'consumers', 'database', 'identity', 'media', 'system'],
+  history: ['admin', 'audit', 'consumers', 'database', 'identity', 'media', 'system'],
+  events: ['consumers', 'database', 'identity', 'push', 'system'],
+  kafka: ['consumers', 'database', 'events', 'system'],
+  webhooks: ['admin', 'consumers', 'database', 'events', 'identity', 'outside', 'system'],
+  backup: ['admin', 'consumers', 'database', 'events', 'identity', 'system', 'webhooks'],
+};
+
+/** The modules that single services may import in addition to core and proto. */
+const SERVICE_MAY_IMPORT_MODULES: Readonly<Record<string, readonly Module[]>> = {
+  // Copies and truncates the files of a store.
+  backup: ['storage-engine'],
+  // Validates and sends imported messages like any others, and serves exports over HTTP.
+  history: ['broker/conversation', 'gateways/api', 'gateways'],
+  // Serves files over HTTP.
+  media: ['gateways'],
+  // Proposes erasure and hold commands to the shards.
+  privacy: ['broker/conversation', 'broker/placement', 'gateways/api', 'gateways'],
+  // Implements the gateways' search interface, and checks the cluster's feature level.
+  search: ['broker/conversation', 'gateways/api', 'gateways'],
+  // Implements the gateways' send hook.
+  webhooks: ['gateways/api'],
+};
+
+const SERVER_LOOSE_FILES_MAX = 15;
+
+/** These files pass a filtered environment on to child processes. */
+const FORWARDS_ENVIRONMENT = /^services\/system\/(launched|own-process)\.ts$/;
 
 /** tools/ generates documents from the tables that server/, services/ and gateways/ own. */
 const EXCEPTIONS: ReadonlySet<string> = new Set([
@@ -136,17 +179,50 @@ describe('architecture', () => {
   it('lets each module import only what the table allows', () => {
     const offending: string[] = [];
     for (const { path, imports } of product) {
-      const room = roomOf(path);
+      const from = moduleOf(path);
       for (const { specifier, typeOnly } of imports) {
         if (!specifier.startsWith('.')) continue;
         const target = posix.normalize(posix.join(dirname(path), specifier));
-        const to = roomOf(target);
-        if (to === room || isAllowed(room, to, typeOnly) || EXCEPTIONS.has(`${room} → ${to}`))
+        const to = moduleOf(target);
+        if (to === from || isAllowed(from, to, typeOnly) || EXCEPTIONS.has(`${from} → ${to}`))
+          continue;
+        if (from === 'services' && SERVICE_MAY_IMPORT_MODULES[folderOf(path)]?.includes(to))
           continue;
         offending.push(`${path} → ${target}`);
       }
     }
     assert.deepEqual(offending, []);
+  });
+
+  it('lets each service import only the services that the table allows', () => {
+    const graph = folderGraph(product, 'services');
+    assert.deepEqual([...graph.keys()].toSorted(), Object.keys(SERVICE_MAY_IMPORT).toSorted());
+    const offending = [...graph].flatMap(([service, imported]) =>
+      imported
+        .filter((other) => SERVICE_MAY_IMPORT[service]?.includes(other) !== true)
+        .map((other) => `services/${service} → services/${other}`),
+    );
+    assert.deepEqual(offending, []);
+  });
+
+  it('allows no cycles between services', () => {
+    assert.deepEqual(cycles(new Map(Object.entries(SERVICE_MAY_IMPORT))), []);
+  });
+
+  it('has no cycles between the folders of server/, and none of them imports a file directly in server/', () => {
+    const graph = folderGraph(product, 'server');
+    assert.ok(graph.get('.')?.includes('config'), 'the imports of server/ were not found');
+    assert.deepEqual(cycles(graph), []);
+    const offending = [...graph].filter(([, imported]) => imported.includes('.'));
+    assert.deepEqual(
+      offending.map(([folder]) => folder),
+      [],
+    );
+  });
+
+  it(`keeps at most ${SERVER_LOOSE_FILES_MAX} source files directly in server/`, () => {
+    const loose = product.map(({ path }) => path).filter((path) => dirname(path) === 'server');
+    assert.ok(loose.length <= SERVER_LOOSE_FILES_MAX, loose.join(', '));
   });
 
   it('lets the broker use the storage engine only through its contracts and formats', () => {
@@ -178,7 +254,7 @@ describe('architecture', () => {
   it('keeps pure modules free of Node, packages, promises, clocks and randomness', () => {
     const offending: string[] = [];
     for (const { path, imports, hasAsync, text } of product) {
-      if (!PURE.has(roomOf(path))) continue;
+      if (!PURE.has(moduleOf(path))) continue;
       for (const { specifier } of imports)
         if (!specifier.startsWith('.')) offending.push(`${path} imports ${specifier}`);
       if (hasAsync) offending.push(`${path} is asynchronous`);
@@ -221,6 +297,7 @@ describe('architecture', () => {
     const readers = product.filter(
       ({ path, text }) =>
         /process\.env/.test(withoutComments(text)) &&
+        !FORWARDS_ENVIRONMENT.test(path) &&
         !/^(server|cli|tools|bench|tests|clients)\//.test(path),
     );
     assert.deepEqual(
@@ -264,16 +341,39 @@ describe('architecture', () => {
   });
 });
 
-function isAllowed(room: Room, to: Room, typeOnly: boolean): boolean {
+function isAllowed(from: Module, to: Module, typeOnly: boolean): boolean {
   return (
-    MAY_IMPORT[room].includes(to) || (typeOnly && (MAY_IMPORT_TYPES[room]?.includes(to) ?? false))
+    MAY_IMPORT[from].includes(to) || (typeOnly && (MAY_IMPORT_TYPES[from]?.includes(to) ?? false))
   );
 }
 
-function roomOf(path: string): Room {
-  const room = ROOMS.find((name) => path.startsWith(`${name}/`));
-  assert.ok(room !== undefined, `${path} lies in no room`);
-  return room;
+function moduleOf(path: string): Module {
+  const found = MODULES.find((name) => path.startsWith(`${name}/`));
+  assert.ok(found !== undefined, `${path} belongs to no module`);
+  return found;
+}
+
+/** Returns the folder below the top-level one, or '.' for a file directly in the top-level folder. */
+function folderOf(path: string): string {
+  return /^[^/]+\/([^/]+)\//.exec(path)?.[1] ?? '.';
+}
+
+/** Maps each folder of `top` to the other folders of `top` that it imports, including with `import()`. */
+function folderGraph(sources: readonly Source[], top: string): Map<string, string[]> {
+  const graph = new Map<string, string[]>();
+  for (const { path, imports, text } of sources) {
+    if (!path.startsWith(`${top}/`)) continue;
+    const folder = folderOf(path);
+    const lazy = [...text.matchAll(/\bimport\(\s*'([^']+)'/g)].map((match) => match[1] ?? '');
+    const imported = [...imports.map(({ specifier }) => specifier), ...lazy]
+      .filter((specifier) => specifier.startsWith('.'))
+      .map((specifier) => posix.join(dirname(path), specifier))
+      .filter((target) => target.startsWith(`${top}/`))
+      .map(folderOf)
+      .filter((other) => other !== folder);
+    graph.set(folder, [...new Set([...(graph.get(folder) ?? []), ...imported])]);
+  }
+  return graph;
 }
 
 /** Tests and their shared suites may import the code under test. */
