@@ -39,7 +39,7 @@ describe('clocks of several nodes', () => {
       assert.ok(!cluster.leaders().includes(wrong), 'it leads');
       assert.deepEqual(warnings.filter(isOfClock), [
         [
-          'the clock of this node is wrong: others lead its shards until it is put right',
+          "this node's clock is wrong: other nodes lead its shards until it is corrected",
           { node: wrong, aheadMs: offMs },
         ],
       ]);
