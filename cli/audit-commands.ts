@@ -74,7 +74,7 @@ function list(): Command {
         one.aboutName || one.about,
         inWords(one.details),
       ]);
-      out(table(['TIME (UTC)', 'ACT', 'OUTCOME', 'BY', 'FROM', 'ABOUT', 'DETAILS'], rows));
+      out(table(['TIME (UTC)', 'ACTION', 'OUTCOME', 'ACTOR', 'SOURCE', 'TARGET', 'DETAILS'], rows));
     });
   });
 }

@@ -43,7 +43,7 @@ function make(): Command {
       const { files, bytes, newBytes, users, timeMs } = backup;
       const people = users < 0 ? 'without accounts' : counted(users, 'account');
       say(
-        `Backup of ${momentOf(timeMs)} in ${place}: ${counted(files, 'file')}, ${sizeOf(bytes)} (${sizeOf(newBytes)} new), ${people}. Keep a copy of the key file elsewhere: without it the backup cannot be read.`,
+        `Backup from ${momentOf(timeMs)} in ${place}: ${counted(files, 'file')}, ${sizeOf(bytes)} (${sizeOf(newBytes)} new), ${people}. Keep a copy of the key file elsewhere: without it the backup cannot be read.`,
       );
     });
   });
@@ -57,7 +57,7 @@ function test(): Command {
     const { backup } = await done(command, given, 'test');
     if (backup.test?.fault !== '') process.exitCode = EXIT_FAILED;
     tell(options, backup, () =>
-      say(`Backup of ${momentOf(backup.timeMs)}: ${testInWords(backup.test)}.`),
+      say(`Backup from ${momentOf(backup.timeMs)}: ${testInWords(backup.test)}.`),
     );
   });
 }

@@ -71,13 +71,13 @@ describe('`parley doctor` findings', () => {
   const cases: readonly [string, Partial<Plain<ClusterNode>>, RegExp][] = [
     [
       'a node that is not reached',
-      { state: undefined, unreachable: 'nobody answers at host-2:1' },
-      /^2: is unreachable: nobody answers at host-2:1 > start it; .*host-2:1/,
+      { state: undefined, unreachable: 'no response from host-2:1' },
+      /^2: is unreachable: no response from host-2:1 > start it; .*host-2:1/,
     ],
     [
       'one with another key file',
-      { state: undefined, unreachable: 'it has another key file' },
-      /^2: is unreachable: it has another key file > copy the key file/,
+      { state: undefined, unreachable: 'it has a different key file' },
+      /^2: is unreachable: it has a different key file > copy the key file/,
     ],
     [
       'one with an old certificate',

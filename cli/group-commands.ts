@@ -30,7 +30,7 @@ function list(): Command {
         one.closed ? 'closed' : one.encrypted ? 'encrypted' : '',
         one.name,
       ]);
-      out(table(['GROUP', 'CHANGED (UTC)', 'MEMBERS', 'MESSAGES', '', 'NAME'], rows));
+      out(table(['GROUP', 'UPDATED (UTC)', 'MEMBERS', 'MESSAGES', '', 'NAME'], rows));
     });
   });
 }

@@ -34,7 +34,7 @@ function status(): Command {
         `${one.ledOnEngine.length}`,
         engineInWords(one),
       ]);
-      out(table(['NODE', 'LEADS ON OWN LOGS', 'ON THE ENGINE', 'ENGINE'], rows));
+      out(table(['NODE', 'LED ON LOCAL LOGS', 'LED ON ENGINE', 'ENGINE'], rows));
       sayPromise(logs);
     });
   });

@@ -117,7 +117,7 @@ function settingOf(list: Plain<ListSetting> | undefined): string {
 
 export function nodeTable(nodes: readonly Plain<ClusterNode>[]): string {
   return table(
-    ['NODE', 'ROLES', 'LEADS', 'HOLDS', 'BEHIND', 'CONNECTIONS', 'VERSION', 'ADDRESS', 'STATE'],
+    ['NODE', 'ROLES', 'LEADS', 'STORES', 'BEHIND', 'CONNECTIONS', 'VERSION', 'ADDRESS', 'STATE'],
     nodes.map((node) => {
       const { state } = node;
       return [
@@ -143,5 +143,5 @@ function rolesOf(roles: readonly string[]): string {
 function stateOf({ unreachable, state }: Plain<ClusterNode>): string {
   if (state === undefined) return `unreachable: ${unreachable}`;
   if (state.drained) return 'drained';
-  return state.notReady.length === 0 ? 'serves' : state.notReady.join('; ');
+  return state.notReady.length === 0 ? 'serving' : state.notReady.join('; ');
 }

@@ -182,7 +182,7 @@ function holdList(): Command {
       const rows = holds.map((one) => [
         one.of,
         minuteOf(one.addTimeMs),
-        one.inForce ? 'in force' : 'not yet on all nodes',
+        one.inForce ? 'active' : 'not yet on all nodes',
         one.addedBy,
         one.reason,
       ]);

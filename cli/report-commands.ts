@@ -44,11 +44,16 @@ function list(): Command {
         minuteOf(one.createTimeMs),
         one.closeTimeMs === 0 ? 'open' : 'closed',
         one.user?.username ?? '',
-        one.messages.length === 0 ? 'person' : String(one.messages.length),
+        one.messages.length === 0 ? 'none' : String(one.messages.length),
         one.reporter?.username ?? '',
         one.text,
       ]);
-      out(table(['REPORT', 'CREATED (UTC)', 'STATE', 'ABOUT', 'MESSAGES', 'BY', 'WORDS'], rows));
+      out(
+        table(
+          ['REPORT', 'CREATED (UTC)', 'STATE', 'USER', 'MESSAGES', 'REPORTER', 'COMMENT'],
+          rows,
+        ),
+      );
     });
   });
 }
@@ -63,7 +68,7 @@ function show(): Command {
     const report = await ask(command, (admin) => admin.getReport({ reportId }));
     tell(options, report, () => {
       const { reporter, user } = report;
-      out(`about         ${user?.username} (${shown(user?.displayName ?? '')}) ${user?.userId}`);
+      out(`user          ${user?.username} (${shown(user?.displayName ?? '')}) ${user?.userId}`);
       out(`reported by   ${reporter?.username} ${reporter?.userId}`);
       out(`created       ${momentOf(report.createTimeMs)}`);
       out(`closed        ${report.closeTimeMs === 0 ? 'no' : momentOf(report.closeTimeMs)}`);

@@ -32,7 +32,7 @@ function list(): Command {
       tell(options, shown, () => {
         if (shown.length === 0)
           return say('No matching settings. Use --all to include settings that require a restart.');
-        out(table(['SETTING', 'FROM', 'VALUE'], shown.map(rowOf)));
+        out(table(['SETTING', 'SOURCE', 'VALUE'], shown.map(rowOf)));
       });
     },
   );
@@ -64,7 +64,7 @@ function unset(): Command {
 }
 
 function told(settings: readonly Setting[]): void {
-  out(table(['SETTING', 'FROM', 'VALUE'], settings.map(rowOf)));
+  out(table(['SETTING', 'SOURCE', 'VALUE'], settings.map(rowOf)));
   say('All nodes will apply the change within seconds.');
 }
 

@@ -30,7 +30,7 @@ function list(): Command {
             leader === 0 ? 'none' : `node ${leader}`,
             [
               ...followers.map(followerInWords),
-              ...stoppedNodes.map((node) => `node ${node} stopped on a fault`),
+              ...stoppedNodes.map((node) => `node ${node} stopped after a fault`),
             ].join(', '),
           ]),
         ),

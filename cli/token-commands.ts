@@ -53,7 +53,7 @@ function list(): Command {
     tell(options, tokens, () => {
       if (tokens.length === 0) return say('No tokens found.');
       for (const { tokenId, name, scopes, createTimeMs, revokeTimeMs } of tokens) {
-        const state = revokeTimeMs === 0 ? 'live' : `revoked ${dayOf(revokeTimeMs)}`;
+        const state = revokeTimeMs === 0 ? 'active' : `revoked ${dayOf(revokeTimeMs)}`;
         const made = dayOf(createTimeMs);
         out(`${tokenId}  ${made}  ${state.padEnd(18)}  ${scopes.join(',')}  ${shown(name)}`);
       }

@@ -145,7 +145,7 @@ function deliveries(): Command {
       );
       tell(options, found, () => {
         if (found.length === 0) say('No deliveries found.');
-        else out(table(['event', 'time (UTC)', 'type', 'state', 'answer'], found.map(rowOf)));
+        else out(table(['event', 'time (UTC)', 'type', 'state', 'response'], found.map(rowOf)));
       });
     },
   );
@@ -181,7 +181,7 @@ interface Replayed {
 
 function stateOf({ pauseTimeMs, failingTimeMs }: Plain<Webhook>): string {
   if (pauseTimeMs > 0) return `paused ${minuteOf(pauseTimeMs)}`;
-  return failingTimeMs > 0 ? `failing since ${minuteOf(failingTimeMs)}` : 'well';
+  return failingTimeMs > 0 ? `failing since ${minuteOf(failingTimeMs)}` : 'healthy';
 }
 
 function rowOf(one: Plain<WebhookDelivery>): readonly string[] {

@@ -51,7 +51,10 @@ function withoutCount(given: readonly string[]): {
   const inFlag = NODES_FLAG.exec(given[at] ?? '')?.[1];
   const count = Number(inFlag ?? given[at + 1]);
   if (!Number.isInteger(count) || count < NODES_MIN || count > NODES_MAX)
-    throw new ParleyError('BAD_FIELD', `--nodes takes a number from ${NODES_MIN} to ${NODES_MAX}`);
+    throw new ParleyError(
+      'BAD_FIELD',
+      `--nodes must be a number from ${NODES_MIN} to ${NODES_MAX}`,
+    );
   return { flags: given.toSpliced(at, inFlag === undefined ? 2 : 1), count };
 }
 
@@ -63,7 +66,7 @@ function nodeIds(dataDir: string, count: number | undefined): readonly number[] 
   if (count !== undefined && count < last && known.length > 0)
     throw new ParleyError(
       'BAD_FIELD',
-      `${dataDir} holds ${last} nodes, and conversations lie on all of them: --nodes can only rise`,
+      `${dataDir} contains ${last} nodes, and all of them store conversations: --nodes cannot be reduced`,
     );
   return ids(count ?? last);
 }
@@ -99,12 +102,12 @@ class LocalCluster implements Service {
     if (existsSync(join(dataDir, 'cluster.json')))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `${dataDir} holds the data of a single server; choose another directory with PARLEY_DATA_DIR`,
+        `${dataDir} contains the data of a standalone server; choose another directory with PARLEY_DATA_DIR`,
       );
     if (config.clusterNodes.length > 0)
       throw new ParleyError(
         'BAD_FIELD',
-        'the nodes of this command have all roles, and find each other by themselves: PARLEY_ROLES, PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS are for nodes that are started one by one',
+        'this command gives its nodes all roles and connects them automatically: PARLEY_ROLES, PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS apply only to nodes that you start individually',
       );
     this.#ids = nodeIds(dataDir, this.#count);
     const data = takeDataDirectory(dataDir);
@@ -143,7 +146,7 @@ class LocalCluster implements Service {
     if (!this.#isStopping && this.#nodes.every(({ hasServed }) => !hasServed))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `no node could start; ${join(dataDir, 'node-1.log')} says why`,
+        `no node could start; see ${join(dataDir, 'node-1.log')} for the cause`,
       );
     return `Parley is ready: open ${url}  (${this.#ids.length} nodes, data ${dataDir}; Ctrl-C ends all)${forPeople(config.publicUrl)}`;
   }
@@ -169,7 +172,7 @@ class LocalCluster implements Service {
     for (const id of this.#ids) {
       const pid = processUsing(join(config.dataDir, `node-${id}`));
       if (pid === undefined) continue;
-      say(`node ${id} of the last start (process ${pid}) is ending`);
+      say(`stopping node ${id} from the previous run (process ${pid})`);
       process.kill(pid, 'SIGTERM');
       process.kill(pid, 'SIGCONT');
       const deadline = performance.now() + config.drainDeadlineMs + 1000;

@@ -186,7 +186,7 @@ export class ParleyNode {
     await links?.belong(cluster);
     if (hasRole(config, 'broker') && cluster.shards !== config.shards)
       log.warn(
-        `PARLEY_SHARDS is ${config.shards}, but this data directory was made with ${cluster.shards} shards, which it keeps`,
+        `PARLEY_SHARDS is ${config.shards}, but this data directory was created with ${cluster.shards} shards; the setting is ignored`,
       );
     // The lock file uses PIDs, which are meaningless across containers, whereas the kernel's lock on the store is
     // reliable. Do not replace a lock file or touch anything else until the kernel's lock is held.
@@ -379,7 +379,7 @@ export class ParleyNode {
       asked: (method, request) => this.#operated.answer(method, request),
       redeem: async (proof) => {
         if (this.#members !== undefined) return this.#members.redeem(proof);
-        throw new ParleyError('BACKEND_UNAVAILABLE', 'that node is starting: it knows no code');
+        throw new ParleyError('BACKEND_UNAVAILABLE', 'that node is starting: try again');
       },
     });
     return this.#links;

@@ -129,7 +129,7 @@ export async function runService(options: RunOptions): Promise<void> {
   for (const warning of [...warnings, ...(await cleartextWarnings(config))]) log.warn(warning);
   process.on('uncaughtException', (error) => {
     const rule = error instanceof InvariantViolation ? error.rule : undefined;
-    log.error('a fault in the process; it ends', { cause: error.stack ?? String(error), rule });
+    log.error('unexpected error; exiting', { cause: error.stack ?? String(error), rule });
     die(EXIT_FAULT);
   });
   const service = options.open({
@@ -138,7 +138,7 @@ export async function runService(options: RunOptions): Promise<void> {
     log,
     say,
     fatal: (code) => {
-      log.error('a part of the node failed for good; the process ends', { code });
+      log.error('a component failed permanently; exiting', { code });
       dieAtOnce();
     },
   });
@@ -149,7 +149,7 @@ export async function runService(options: RunOptions): Promise<void> {
     if (stopping.aborted) return;
     if (service.newKeyFile !== undefined)
       complain(
-        `A new key file was made: ${service.newKeyFile}\nAll data is encrypted with it. Save a copy in a safe place: without it nothing can be read.`,
+        `Created a new key file: ${service.newKeyFile}\nAll data is encrypted with it. Save a copy in a safe place: the data cannot be read without it.`,
       );
     say(ready);
   } catch (error) {
@@ -158,7 +158,7 @@ export async function runService(options: RunOptions): Promise<void> {
       `Parley could not start: ${error instanceof ParleyError ? error.message : String(error)}`,
     );
     if (!(error instanceof ParleyError))
-      log.error('a fault while starting', {
+      log.error('unexpected error during startup', {
         cause: error instanceof Error ? (error.stack ?? error.message) : String(error),
       });
     await service.stop().catch(() => undefined);
@@ -176,16 +176,16 @@ function stopOnSignals(service: Service, stopMs: number, log: Logger): AbortSign
     stopping.abort();
     log.info('stopping', { signal });
     setTimeout(() => {
-      log.error('stopping took too long; the process ends anyway');
+      log.error('shutdown timed out; exiting anyway');
       dieAtOnce();
     }, stopMs).unref();
     service.stop().then(
       () => {
-        log.info('stopped in good order');
+        log.info('shutdown complete');
         die(0);
       },
       (error: unknown) => {
-        log.error('stopping failed', { cause: String(error) });
+        log.error('shutdown failed', { cause: String(error) });
         die(EXIT_FAULT);
       },
     );

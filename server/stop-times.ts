@@ -26,7 +26,7 @@ export async function endAccounts(
 ): Promise<void> {
   const deadlineMs = Math.round(stopMs * ACCOUNTS_SHARE);
   const late = sleep(deadlineMs, undefined, { ref: false }).then(() => {
-    throw new ParleyError('DEADLINE', `the accounts did not end in ${deadlineMs} ms`);
+    throw new ParleyError('DEADLINE', `the accounts service did not stop in ${deadlineMs} ms`);
   });
   await Promise.race([end(deadlineMs), late]);
 }

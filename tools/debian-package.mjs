@@ -69,7 +69,7 @@ function addProgram() {
 
 /** Installs the tested versions rather than the latest versions allowed by the ranges. */
 function addPackages() {
-  say('Adding the packages that it needs ...');
+  say('Adding dependencies ...');
   const { name, version, license, type, dependencies, optionalDependencies } = manifest;
   const needs = { name, version, license, type, dependencies, optionalDependencies };
   writeFileSync(join(program, 'package.json'), `${JSON.stringify(needs, undefined, 2)}\n`);

@@ -58,11 +58,11 @@ const env = { PARLEY_DATA_DIR: dataDir };
 const { config } = loadConfig({ flags: [], env, workingDir: process.cwd(), readText: () => '' });
 const target = databaseOf(config);
 if (target === undefined || !/^\d+$/.test(count))
-  throw new TypeError('name the data directory of a running server, and a number of accounts');
+  throw new TypeError('specify the data directory of a running server and the number of accounts');
 const database = new Database({ target, poolMax: 1 });
 try {
   const found = await database.session((session) => session.run('select 1 from users limit 1'));
-  if (found.length > 0) throw new TypeError('that server has accounts already');
+  if (found.length > 0) throw new TypeError('that server already has accounts');
   const sealing = new Sealing(database);
   await sealing.open(keyWrapOf(config));
   for (let first = 0; first < Number(count); first += AT_ONCE) {

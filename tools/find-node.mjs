@@ -28,7 +28,7 @@ const CACHE = fileURLToPath(new URL('../.parley/', import.meta.url));
 
 const name = PACKAGES[`${process.platform}-${process.arch}`];
 if (canRunParley(process.versions.node)) print(process.execPath);
-else if (name === undefined) fail('npm has none for this platform');
+else if (name === undefined) fail('npm has no Node build for this platform');
 else print(keptNode());
 
 function keptNode() {
@@ -36,7 +36,7 @@ function keptNode() {
   const binary = join(home, 'node_modules', name, 'bin/node');
   if (existsSync(binary)) return binary;
   say(
-    `This machine has Node ${process.versions.node}, Parley needs ${NODE_NEEDED}: taking Node ${VERSION} from npm, for this folder alone ...`,
+    `This machine has Node ${process.versions.node}, but Parley needs ${NODE_NEEDED}: installing Node ${VERSION} from npm, for this folder only ...`,
   );
   let fresh;
   try {
@@ -71,7 +71,7 @@ function keptNode() {
     if (fresh !== undefined) rmSync(fresh, { recursive: true, force: true });
     // A concurrent setup finished first.
     if (existsSync(binary)) return binary;
-    return fail(`taking it from npm failed (${error.code ?? error.message})`);
+    return fail(`installing it from npm failed (${error.code ?? error.message})`);
   }
 }
 

@@ -117,7 +117,7 @@ async function main(): Promise<void> {
   for (const [path, text] of outputs) {
     if (!check) writeFileSync(path, text);
     else if (readFileSync(path, 'utf8') !== text) {
-      process.stderr.write(`${path} is not current; run: npm run generate\n`);
+      process.stderr.write(`${path} is out of date; run: npm run generate\n`);
       process.exitCode = 1;
     }
   }

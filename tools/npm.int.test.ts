@@ -45,7 +45,7 @@ describe('npm during setup', () => {
       const env = { PATH: `${folder}:${process.env['PATH'] ?? ''}` };
       return run(`warnOfLostRegistry(process.env, '.')`, env).stderr;
     };
-    assert.match(warned('ENOTFOUND'), /^https:\/\/registry.example does not answer .*\n.*proxy/);
+    assert.match(warned('ENOTFOUND'), /^https:\/\/registry.example is not responding .*\n.*proxy/);
     assert.match(warned('SELF_SIGNED_CERT_IN_CHAIN'), /certificate .*SELF_SIGNED.*\n.*cafile/);
     assert.equal(warned('E404'), '', 'a registry without this page is there');
   });

@@ -59,8 +59,8 @@ export function warnOfLostRegistry(env, cwd) {
     const mend = mendOf(code);
     if (mend === undefined) return;
     process.stderr.write(
-      `${registry} ${mend.what} (${code}). npm goes on trying, which may take many minutes; Ctrl-C ends it.\n` +
-        `The first start needs the registry once: ${mend.how}.\n`,
+      `${registry} ${mend.what} (${code}). npm keeps retrying, which may take several minutes; press ` +
+        `Ctrl-C to stop.\nThe first start needs access to the registry: ${mend.how}.\n`,
     );
   }
 }
@@ -68,14 +68,14 @@ export function warnOfLostRegistry(env, cwd) {
 function mendOf(code) {
   if (NO_ANSWER.has(code))
     return {
-      what: 'does not answer',
-      how: 'check the network, or name your proxy to npm (npm config set proxy ...)',
+      what: 'is not responding',
+      how: 'check the network, or configure npm to use your proxy (npm config set proxy ...)',
     };
   // OpenSSL verification errors, most often caused by a TLS-intercepting proxy.
   if (/CERT|^UNABLE_TO_/.test(code))
     return {
-      what: 'shows a certificate that this machine does not trust',
-      how: "name the authority of your network's proxy to npm (npm config set cafile <file>)",
+      what: 'presented a certificate that this machine does not trust',
+      how: "configure npm to trust the CA of your network's proxy (npm config set cafile <file>)",
     };
   return undefined;
 }

@@ -11,11 +11,11 @@ const PROGRAM = '../dist/package/tools/parley.js';
 const [major, minor] = process.versions.node.split('.').map(Number);
 if (major < 22 || (major === 22 && minor < 18) || major === 23)
   refuse(
-    `parley needs Node 22.18, or 24 or newer; this is ${process.versions.node}. Install a current one (nodejs.org), then install parley again.`,
+    `parley needs Node 22.18, or 24 or newer; this is ${process.versions.node}. Install a current version (nodejs.org), then install parley again.`,
   );
 else if (!fs.existsSync(path.join(__dirname, PROGRAM)))
   refuse(
-    'parley was installed without being built: npm may run no scripts here (ignore-scripts). Install a package that was built, which npm pack makes in a clone, or install from git with --ignore-scripts=false.',
+    'parley was installed without being built, because npm scripts are disabled (ignore-scripts). Install a built package, created with npm pack in a clone, or install from git with --ignore-scripts=false.',
   );
 else {
   process.env.UV_THREADPOOL_SIZE ??= '16';

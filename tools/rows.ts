@@ -56,7 +56,9 @@ function table(heading: string, rows: readonly RequirementRow[], index: Index): 
 
 function summary(rows: readonly RequirementRow[], index: Index): void {
   const without = rows.filter(({ row }) => !index.has(row)).map(({ row }) => row);
-  say(`\n${rows.length} in all, ${rows.length - without.length} cited, ${without.length} not.`);
+  say(
+    `\n${rows.length} in total, ${rows.length - without.length} cited, ${without.length} not cited.`,
+  );
   if (without.length > 0) say(`Not cited: ${without.join(' ').replaceAll(/(web )?case /g, '')}`);
 }
 

@@ -42,7 +42,7 @@ export function setup({ dev = false, build = true, quiet = false } = {}) {
     mkdirSync(join(ROOT, '.parley'), { recursive: true });
   } catch (error) {
     fail(
-      `${ROOT} cannot be written to (${error.code}): the first start installs and compiles there.`,
+      `${ROOT} is not writable (${error.code}): the first start installs packages and compiles there.`,
     );
   }
   installPackages(dev, say);
@@ -85,7 +85,7 @@ function buildClients(say) {
 function checkNode() {
   if (canRunParley(process.versions.node)) return;
   fail(
-    `Parley needs Node ${NODE_NEEDED}; this is ${process.versions.node}. The npm commands (npm start, npm test) bring one.`,
+    `Parley needs Node ${NODE_NEEDED}; this is ${process.versions.node}. The npm commands (npm start, npm test) install a suitable version.`,
   );
 }
 
@@ -148,7 +148,7 @@ function run(command, args, cwd, env) {
     execFileSync(command, args, { cwd, env, stdio: ['ignore', 2, 2] });
   } catch (error) {
     fail(
-      `Set-up failed at: ${command} ${args.join(' ')}\n${error.code === 'ENOENT' ? `${command} was not found.` : 'See the lines above.'}`,
+      `Setup failed at: ${command} ${args.join(' ')}\n${error.code === 'ENOENT' ? `${command} was not found.` : 'See the lines above.'}`,
     );
   }
 }

@@ -51,7 +51,9 @@ export async function calibrate(place: TrialPlace, say: (line: string) => void):
         const one = await run(step);
         const isEmpty = one.messagesPerSecond === 0 && step.messagesPerSecond > 0;
         if (isEmpty || (one.refusal !== '' && step.messagesPerSecond < Infinity))
-          throw failed(`this machine is too busy (messages got ${one.refusal || 'no answer'})`);
+          throw failed(
+            `this machine is too busy (messages failed with ${one.refusal || 'no response'})`,
+          );
         runs.push(one);
       }
       return runs;
@@ -62,8 +64,9 @@ export async function calibrate(place: TrialPlace, say: (line: string) => void):
     runs.push(...(await runsOf(i + 1, false, STEPS)));
   }
   const isHeldBack = runs.some((run) => !run.isPaced && busyShareOf(run) < FULL_SHARE_MIN);
-  if (isHeldBack) say('Other work or a slow disk held the nodes back: these costs are unsure.');
-  const machine = `${machineName()}${isHeldBack ? ' (held back by other work or the disk: unsure)' : ''}`;
+  if (isHeldBack)
+    say('Other load or a slow disk slowed the nodes down, so these costs are unreliable.');
+  const machine = `${machineName()}${isHeldBack ? ' (unreliable: slowed by other load or the disk)' : ''}`;
   say('Measuring search.');
   return { machine, runs, withSearch: await runsOf(1, true, SEARCHED) };
 }

@@ -151,8 +151,11 @@ describe('fitting costs to benchmark runs', () => {
   });
 
   it('rejects an unrelated file and reports what is missing', () => {
-    assert.throws(() => costsIn('{', 'a.json'), /a\.json holds no costs: it is not JSON/);
-    assert.throws(() => costsIn('null', 'a.json'), /gatherMs is not a number/);
+    assert.throws(
+      () => costsIn('{', 'a.json'),
+      /a\.json is not a valid costs file: it is not JSON/,
+    );
+    assert.throws(() => costsIn('null', 'a.json'), /gatherMs is not a non-negative number/);
     const wrong = { ...COSTS, unitUs: { ...COSTS.unitUs, store: { seconds: 0, turns: -1 } } };
     assert.throws(() => costsIn(JSON.stringify(wrong), 'a.json'), /unitUs\.store\.turns is not/);
   });

@@ -42,8 +42,8 @@ export function waitsOn(nodes: number): number {
 /** Throws BAD_FIELD with a description of the problem if the file is invalid. */
 export function costsIn(text: string, file: string): Costs {
   const refuse = (what: string): never => {
-    const advice = '`parley capacity --save-costs <file>` makes such a file';
-    throw new ParleyError('BAD_FIELD', `${file} holds no costs: ${what}; ${advice}`);
+    const advice = 'create the file with `parley capacity --save-costs <file>`';
+    throw new ParleyError('BAD_FIELD', `${file} is not a valid costs file: ${what}; ${advice}`);
   };
   let all: unknown;
   try {
@@ -56,7 +56,7 @@ export function costsIn(text: string, file: string): Costs {
   const amount = (...path: readonly (string | number)[]): number => {
     const value = at(...path);
     const isAmount = typeof value === 'number' && Number.isFinite(value) && value >= 0;
-    return isAmount ? value : refuse(`${path.join('.')} is not a number from 0 on`);
+    return isAmount ? value : refuse(`${path.join('.')} is not a non-negative number`);
   };
   const gatherMs = amount('gatherMs');
   const fullGatherMs = amount('fullGatherMs');
@@ -67,10 +67,11 @@ export function costsIn(text: string, file: string): Costs {
       return Object.fromEntries(named.map((unit) => [unit, amount(name, part, unit)]));
     });
   const unitUs = unitsAt('unitUs');
-  if (PARTS.every((part) => (unitUs[part].messages ?? 0) === 0)) refuse('messages cost nothing');
+  if (PARTS.every((part) => (unitUs[part].messages ?? 0) === 0))
+    refuse('the cost per message is zero');
   const machine = at('machine');
   return {
-    machine: typeof machine === 'string' ? machine : refuse('machine is not a text'),
+    machine: typeof machine === 'string' ? machine : refuse('machine is not a string'),
     gatherMs,
     fullGatherMs,
     furtherNodeMs: amount('furtherNodeMs'),

@@ -58,13 +58,13 @@ export class TrialDevice {
     // The close event that follows an error settles all pending requests.
     socket.on('error', () => undefined);
     socket.on('close', (code) => {
-      for (const id of [...this.#answers.keys()]) this.#answer(id, `a close with ${code}`);
+      for (const id of [...this.#answers.keys()]) this.#answer(id, `close code ${code}`);
     });
     const refusal = await new Promise<string>((done) => {
       const id = this.#expect(done);
       socket.once('open', () => this.#write({ id, hello: { token: this.#token } }));
     });
-    if (refusal !== '') throw failed(`a connection got ${refusal}`);
+    if (refusal !== '') throw failed(`a connection failed with ${refusal}`);
   }
 
   /** Returns the id of the group. */
@@ -143,13 +143,13 @@ export class TrialDevice {
       body: JSON.stringify(body),
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     }).catch((cause: unknown) => {
-      throw failed(`${path} got no answer (${String(cause)})`);
+      throw failed(`${path} did not respond (${String(cause)})`);
     });
-    if (!response.ok) throw failed(`${path} got ${await response.text()}`);
+    if (!response.ok) throw failed(`${path} returned ${await response.text()}`);
     return (await response.json()) as T;
   }
 }
 
 export function failed(why: string): ParleyError {
-  return new ParleyError('BACKEND_UNAVAILABLE', `the trial could not be made: ${why}`);
+  return new ParleyError('BACKEND_UNAVAILABLE', `the measurement failed: ${why}`);
 }

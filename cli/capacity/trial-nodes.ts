@@ -85,7 +85,7 @@ export class TrialNodes {
     if (process.platform !== 'linux' || typeof process.threadCpuUsage !== 'function')
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        'measuring needs Linux, and Node 22.19 or newer',
+        'measuring requires Linux and Node 22.19 or newer',
       );
     this.#root = mkdtempSync(join(this.#place.directory, 'parley-capacity-'));
     const keyFile = join(this.#root, 'key');
@@ -111,7 +111,7 @@ export class TrialNodes {
     while (this.addresses.length < this.shape.nodes) {
       this.check();
       if (performance.now() > untilMs)
-        throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server did not start in time');
+        throw new ParleyError('BACKEND_UNAVAILABLE', 'the temporary server did not start in time');
       await sleep(LOOK_MS);
     }
   }
@@ -149,7 +149,10 @@ export class TrialNodes {
       if (url !== undefined) return void this.addresses.push({ url, webSocketUrl });
       const last = readFileSync(logFile, 'utf8').trim().split('\n').at(-1) ?? '';
       const why = last === '' ? 'it was killed' : last;
-      this.#failure ??= new ParleyError('BACKEND_UNAVAILABLE', `the trial’s server ended: ${why}`);
+      this.#failure ??= new ParleyError(
+        'BACKEND_UNAVAILABLE',
+        `the temporary server exited: ${why}`,
+      );
     };
     return new NodeProcess({ id, flags: [], env: { ...env, ...own }, logFile, say });
   }
@@ -169,7 +172,7 @@ export class TrialNodes {
       if (!Number.isNaN(rest + syncs))
         return { cpu: { ...byPart(ofThread), rest, database: 0 }, syncs };
     }
-    throw new ParleyError('BACKEND_UNAVAILABLE', 'the trial’s server is too busy to be measured');
+    throw new ParleyError('BACKEND_UNAVAILABLE', 'the temporary server is too busy to be measured');
   }
 }
 

@@ -191,7 +191,7 @@ class Trial {
     for (let tries = 1; ; tries++) {
       const refusal = await new Promise<string>((done) => this.#send(target, 0, done));
       if (refusal === '') return;
-      if (tries === TRIES_MAX) throw failed(`a message got ${refusal}`);
+      if (tries === TRIES_MAX) throw failed(`a message failed with ${refusal}`);
       await sleep(AGAIN_MS);
       this.#nodes.check();
     }
@@ -211,7 +211,7 @@ class Trial {
     const untilMs = performance.now() + LAST_ONES_MS;
     while (this.#underWay > 0) {
       this.#nodes.check();
-      if (performance.now() > untilMs) throw failed('messages got no answer');
+      if (performance.now() > untilMs) throw failed('messages were not acknowledged');
       await sleep(AGAIN_MS / 10);
     }
   }

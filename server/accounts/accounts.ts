@@ -109,7 +109,7 @@ export async function startAccounts(options: AccountsOptions): Promise<Accounts>
     const isSealed =
       config.clusterNodes.length === 0 && (await options.areNodesUpgraded(FEATURE_LEVEL.people));
     if (isSealed) await opened.beginSealing();
-    tasks.run('catching up on old accounts', () =>
+    tasks.run('migrating existing accounts', () =>
       catchUp(opened, { ...options, isSealed }, stopping.signal),
     );
     passwords = passwordThreads(config, Math.max(1, Math.floor(availableParallelism() / 2)));
@@ -162,7 +162,7 @@ async function catchUp(
   }
   if ((await stores.sealNames(signal)) === 'traces')
     log.warn(
-      "all names in the accounts' database are sealed now; to take those of before out of its files too, run `vacuum full` there when nobody needs to sign in for a minute",
+      'all names in the accounts database are now encrypted; to remove the old values from free space, run `vacuum full` there, which blocks sign-ins while it runs',
     );
   if (!(await waitForLevel(FEATURE_LEVEL.hardening))) return;
   if ((await stores.encryptPushTokens(signal)) === 'traces')
@@ -239,14 +239,11 @@ export async function openAdministration(config: Config): Promise<OpenAdministra
 export async function copyEmbeddedAccounts(config: Config): Promise<number> {
   const { dataDir, postgresUrl } = config;
   if (postgresUrl.isEmpty())
-    throw new ParleyError(
-      'BAD_FIELD',
-      'set PARLEY_POSTGRES_URL to the database that is to get them',
-    );
+    throw new ParleyError('BAD_FIELD', 'set PARLEY_POSTGRES_URL to the destination database');
   if (!existsSync(join(dataDir, 'postgres')))
     throw new ParleyError(
       'BAD_FIELD',
-      `${dataDir} holds no accounts: no server ran there without PARLEY_POSTGRES_URL`,
+      `${dataDir} contains no accounts: no server has run there without PARLEY_POSTGRES_URL`,
     );
   const data = takeDataDirectory(dataDir);
   const postgres = new EmbeddedPostgres({ dataDir });
@@ -319,7 +316,7 @@ function withAdvice(error: ParleyError): ParleyError {
     return error;
   return new ParleyError(
     error.reason,
-    `${error.message}: it is the PostgreSQL that PARLEY_POSTGRES_URL names; check that it runs and that host, user, password and database are right`,
+    `${error.message}: check that the PostgreSQL server at PARLEY_POSTGRES_URL is running and that the host, user, password and database are correct`,
     error.details,
     {
       cause: error,
@@ -345,6 +342,6 @@ function targetOf(connection: PostgresConnection): DatabaseTarget {
 
 function maintain(tidyUp: () => Promise<void>, log: Logger): void {
   tidyUp().catch((thrown: unknown) => {
-    log.warn('accounts were not tidied up', { reason: toParleyError(thrown).reason });
+    log.warn('account cleanup failed', { reason: toParleyError(thrown).reason });
   });
 }

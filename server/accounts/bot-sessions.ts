@@ -45,14 +45,14 @@ export class BotSessions {
     const isFresh = known !== undefined && known.untilMs > clock.monotonicMs();
     const session = await (isFresh ? known.session : this.#ask(token));
     if (!isRevoked(session.sessionId)) return session;
-    throw new ParleyError('SESSION_REVOKED', 'this token was ended: ask for another one');
+    throw new ParleyError('SESSION_REVOKED', 'this token was revoked: request a new one');
   }
 
   /** Concurrent requests share one lookup. Rejections are not cached. Can throw OVERLOADED. */
   #ask(token: string): Promise<BotSession> {
     const { ask, clock, lifeMs } = this.#parts;
     if (this.#asked >= ASKED_MAX) {
-      const text = 'too many tokens are being looked up';
+      const text = 'too many token lookups are in progress';
       throw new ParleyError('OVERLOADED', text, {}, { retryAfterMs: 1000 });
     }
     this.#asked++;

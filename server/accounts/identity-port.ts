@@ -306,7 +306,7 @@ export class IdentityGateway implements IdentityPort {
 
   #others(): MoreServices {
     if (this.#more !== undefined) return this.#more;
-    throw new ParleyError('FEATURE_DISABLED', 'this is served elsewhere');
+    throw new ParleyError('FEATURE_DISABLED', 'this method is not available on this endpoint');
   }
 
   /** Invalidates the cached profile even on failure, because the change may still have been applied. */
@@ -323,7 +323,7 @@ export class IdentityGateway implements IdentityPort {
     caller: Caller,
   ): Promise<Fields<pb.SearchUsersResponse>> {
     if (request.ids.length > 0 && request.query !== '')
-      throw new ParleyError('BAD_FIELD', 'give a query or ids, not both', { field: 'ids' });
+      throw new ParleyError('BAD_FIELD', 'specify either query or ids, not both', { field: 'ids' });
     const users =
       request.ids.length > 0
         ? await this.#recentUsers.get(caller, request.ids)
@@ -344,7 +344,7 @@ function signUpOf(request: Plain<pb.SignUpRequest>): SignUpRequest {
 /** Returns the service token. Rejects signed-in callers that are not services. */
 function serviceTokenOf({ serviceToken }: IdentityContext): string {
   if (serviceToken !== undefined) return serviceToken;
-  throw new ParleyError('SCOPE_REQUIRED', 'this is for services: use a service token');
+  throw new ParleyError('SCOPE_REQUIRED', 'this method requires a service token');
 }
 
 export function userIdsOf(users: readonly Uint8Array[]): UserId[] {
@@ -390,7 +390,7 @@ function patchOf<R extends object, F extends string & keyof R>(
     if (mask.length > 0 ? mask.includes(field) : isSet) patch[field] = isSet ? value : null;
   }
   if (Object.keys(patch).length === 0)
-    throw new ParleyError('BAD_FIELD', 'nothing changes', { field: 'updateMask' });
+    throw new ParleyError('BAD_FIELD', 'no fields to update', { field: 'updateMask' });
   return patch;
 }
 

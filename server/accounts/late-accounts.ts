@@ -48,11 +48,11 @@ export class LateAccounts {
     const first = this.#open();
     if (known === undefined) await first;
     else {
-      const late = sleep(FIRST_MS_MAX, 'no answer', { ref: false });
+      const late = sleep(FIRST_MS_MAX, 'no response', { ref: false });
       const away = await Promise.race([first.then(() => undefined, passing), late]);
       if (away !== undefined) {
         this.#options.log.warn(
-          "the accounts' database is away: chats go on, sign-ins wait for it",
+          'the accounts database is unavailable: messaging continues, but sign-ins must wait',
           {
             cause: away,
           },
@@ -68,7 +68,7 @@ export class LateAccounts {
     if (this.opened !== undefined) return this.opened;
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
-      'the accounts are not open: try again in a moment',
+      'the accounts database is not ready: try again in a moment',
     );
   }
 
@@ -100,7 +100,7 @@ export class LateAccounts {
       this.#opening = settled;
       const isOpen = await settled;
       if (isOpen) {
-        this.#options.log.info("the accounts' database is there again");
+        this.#options.log.info('the accounts database is available again');
         return;
       }
       await sleep(AGAIN_MS, undefined, { ref: false });
@@ -123,7 +123,7 @@ function later<T extends object>(part: { readonly prototype: T }, current: () =>
       if (opened === undefined)
         throw new ParleyError(
           'BACKEND_UNAVAILABLE',
-          "the accounts' database is away",
+          'the accounts database is unavailable',
           {},
           { retryAfterMs: 1000 },
         );

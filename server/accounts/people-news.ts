@@ -120,7 +120,9 @@ export class PeopleWatch {
     const nowMs = this.#parts.clock.monotonicMs();
     if (nowMs - this.#failedMs < FAILED_MS) return;
     this.#failedMs = nowMs;
-    this.#parts.log.warn('changed contacts and names could not be told; they will be', { reason });
+    this.#parts.log.warn('publishing contact and name changes failed and will be retried', {
+      reason,
+    });
   }
 }
 

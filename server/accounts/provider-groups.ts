@@ -52,7 +52,7 @@ export class ProviderGroups {
     const places = this.#placesOf(userId, groups);
     if (places.length === 0) return;
     const settled = new Promise<unknown>((done) => {
-      this.#tasks.run('following the groups of the provider', async () =>
+      this.#tasks.run('SSO group sync', async () =>
         done(await Promise.all(places.map((place) => this.#settle(place)))),
       );
     }).catch((thrown: unknown) => {
@@ -113,12 +113,15 @@ export class ProviderGroups {
     const { reason, message: cause } = toParleyError(thrown);
     const { userId, conversationId } = place;
     this.#note(place, reason);
-    this.#parts.log.warn('a group does not follow the provider (PARLEY_OIDC_CHAT_GROUPS)', {
-      userId,
-      conversationId,
-      reason,
-      cause,
-    });
+    this.#parts.log.warn(
+      'cannot sync a group with the identity provider (PARLEY_OIDC_CHAT_GROUPS)',
+      {
+        userId,
+        conversationId,
+        reason,
+        cause,
+      },
+    );
   }
 
   #note({ userId, conversationId, belongs }: Place, outcome: string): void {
@@ -137,13 +140,13 @@ async function ownerBeside(
 ): Promise<Uint8Array> {
   const found = await broker.standing.standing(key, { through: 0, changesThrough: 0 });
   if (found?.conversation?.kind !== 'group')
-    throw new ParleyError('CONVERSATION_UNKNOWN', 'there is no group with this id');
+    throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
   // Removal is still allowed. Otherwise a group admin could preserve a user's access by turning on encryption.
   if (isAdding && found.conversation.encryption === 'mls')
-    throw new ParleyError('ENCRYPTION_MISMATCH', 'only its members change an encrypted group');
+    throw new ParleyError('ENCRYPTION_MISMATCH', 'only members can change an encrypted group');
   const [owner] = found.members
     .filter((member) => member.role === 'owner' && !sameBytes(member.user, user))
     .toSorted((a, b) => a.joinTimeMs - b.joinTimeMs);
-  if (owner === undefined) throw new ParleyError('LAST_OWNER', 'nobody else owns the group');
+  if (owner === undefined) throw new ParleyError('LAST_OWNER', 'the group has no other owner');
   return owner.user;
 }

@@ -130,7 +130,7 @@ export class Revocations {
     const nowMs = this.#parts.clock.monotonicMs();
     if (nowMs - this.#failedMs < FAILED_MS) return;
     this.#failedMs = nowMs;
-    this.#parts.log.warn('ended sessions could not be told of; they will be', { reason });
+    this.#parts.log.warn('publishing session revocations failed and will be retried', { reason });
   }
 }
 

@@ -258,8 +258,8 @@ describe('admin authorization over HTTP', () => {
       '': 'own',
       'postgres://parley:hidden@db/chat?password=hidden': 'postgres://db/chat',
       'kafka://parley:hidden@one/chat': 'kafka://one/chat',
-      'kafka://parley:hidden?x@one/chat': 'an address that cannot be read',
-      'postgres://parley:hidden/x@db/chat': 'an address that cannot be read',
+      'kafka://parley:hidden?x@one/chat': 'an invalid URL',
+      'postgres://parley:hidden/x@db/chat': 'an invalid URL',
     };
     for (const url of Object.keys(shown)) await ask('MoveLogs', admin, { url });
     assert.deepEqual(

@@ -137,11 +137,11 @@ function silence(error: ServiceError | null): ParleyError {
   if (isUnknownMethod(error))
     return new ParleyError(
       'PROTOCOL_UNSUPPORTED',
-      'the running server is of another version and does not know this command: restart it',
+      'the running server is a different version and does not support this command: restart it',
     );
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    'the server did not answer to the end, and may have done it or not: look, then try again',
+    "the server's response was interrupted, so the outcome is unknown: check the result, then try again",
     {},
     { cause: error },
   );
@@ -157,13 +157,13 @@ function refuseNewDirectory(config: Config): void {
   }
   throw new ParleyError(
     'BAD_FIELD',
-    `${config.dataDir} is not the data directory of a server that has run: start the server once, or name its directory with --data-dir or PARLEY_DATA_DIR${clusterHint(config.dataDir)}`,
+    `${config.dataDir} is not an initialized data directory: start the server once, or specify its directory with --data-dir or PARLEY_DATA_DIR${clusterHint(config.dataDir)}`,
   );
 }
 
 function anothers({ dataDir }: Config): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    `${dataDir} belongs to another account (EACCES): run this as the account that the server runs as, or as root`,
+    `${dataDir} belongs to another user (EACCES): run this command as the user that runs the server, or as root`,
   );
 }

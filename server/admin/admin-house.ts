@@ -80,7 +80,7 @@ export class AdminHouse implements OperatorPort {
   async start(): Promise<void> {
     await this.#server.start().catch((error: unknown) => {
       const cause = String(error);
-      this.#parts.log.warn("the socket of the operator's commands cannot be opened", { cause });
+      this.#parts.log.warn('cannot open the admin socket', { cause });
     });
   }
 
@@ -98,7 +98,7 @@ export class AdminHouse implements OperatorPort {
     if (!hasRole(config, 'gateway'))
       throw new ParleyError(
         'BAD_FIELD',
-        'this node knows no accounts: ask one that serves people (parley node list)',
+        'this node has no access to accounts: use a gateway node (parley node list)',
       );
     const known = accounts();
     if (known !== undefined && !isStopping()) return known.mustBeOpen();
@@ -110,7 +110,7 @@ export class AdminHouse implements OperatorPort {
 /** A broker-only node cannot reach the audit log, so it records operator actions in its own log. */
 function inLog(log: Logger): AuditLog {
   const note: AuditLog['note'] = ({ act, by, about, outcome }) => {
-    log.info('an operator acted', { act, by, about, outcome });
+    log.info('admin action', { act, by, about, outcome });
   };
   return {
     note,

@@ -178,7 +178,7 @@ const RULES: Rules = {
 export function ruleOf(method: DescMethod): AdminRule {
   const rule = Object.entries(RULES).find(([name]) => name === method.localName)?.[1];
   if (rule !== undefined) return rule;
-  throw new ParleyError('PROTOCOL_UNSUPPORTED', `no method ${method.name}`);
+  throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${method.name}`);
 }
 
 /** `disableUser` → `admin.disable-user`. */

@@ -110,7 +110,10 @@ describe('the admin command socket', () => {
         admin.setBotUrl({ bot: 'coin', url }),
       );
     await assert.rejects(set('http://bots.example'), /: it must use https/);
-    await assert.rejects(set('https://127.0.0.1'), /private network .PARLEY_WEBHOOK_PRIVATE=on/);
+    await assert.rejects(
+      set('https://127.0.0.1'),
+      /private network .set PARLEY_WEBHOOK_PRIVATE=on/,
+    );
     await assert.rejects(set('bots.example/coin'), /absolute URL, such as https:/);
     await assert.rejects(set('https://bots.example'), /nobody: look/, 'goes on to the accounts');
     await assert.rejects(set(''), /nobody: look/, 'no URL ends the calls');

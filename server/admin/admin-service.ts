@@ -126,7 +126,7 @@ export function adminHandlers(parts: AdminServiceParts): AdminHandlers {
       if (push !== undefined) return push.tracePush(request);
       throw new ParleyError(
         'BAD_FIELD',
-        'this server sends no notifications: ask a node that serves people, and see PARLEY_FEATURES_OFF',
+        'this server does not send notifications: use a gateway node, and check PARLEY_FEATURES_OFF',
       );
     },
   };
@@ -137,7 +137,7 @@ function filled({ workers }: AdminServiceParts): ProjectionHandlers {
   if (tables !== undefined) return tables;
   throw new ParleyError(
     'BAD_FIELD',
-    'no running server fills tables: set PARLEY_PROJECTIONS=on and start the server anew',
+    'projections are not running: set PARLEY_PROJECTIONS=on and restart the server',
   );
 }
 
@@ -156,7 +156,7 @@ async function disabledIn({ administration }: AdminServiceParts): Promise<Readon
 function traced({ workers }: AdminServiceParts): TraceHandlers {
   const trace = workers()?.trace;
   if (trace !== undefined) return trace;
-  throw new ParleyError('BAD_FIELD', 'messages are traced at a running node that serves people');
+  throw new ParleyError('BAD_FIELD', 'tracing a message requires a running gateway node');
 }
 
 function grouped({ workers }: AdminServiceParts): GroupHandlers {
@@ -164,7 +164,7 @@ function grouped({ workers }: AdminServiceParts): GroupHandlers {
   if (groups !== undefined) return groups;
   throw new ParleyError(
     'BAD_FIELD',
-    'no running server that serves people uses this data directory: start it first',
+    'no gateway node is running on this data directory: start the server first',
   );
 }
 
@@ -173,7 +173,7 @@ function kept({ workers }: AdminServiceParts): HistoryHandlers {
   if (handlers !== undefined) return handlers;
   throw new ParleyError(
     'BAD_FIELD',
-    'no running server that serves people uses this data directory: start it first',
+    'no gateway node is running on this data directory: start the server first',
   );
 }
 
@@ -182,7 +182,7 @@ function searched({ workers }: AdminServiceParts): SearchHandlers {
   if (index !== undefined) return index;
   throw new ParleyError(
     'BAD_FIELD',
-    'no index of messages is here: ask a running node that serves people, and see PARLEY_FEATURES_OFF',
+    'this node has no search index: use a running gateway node, and check PARLEY_FEATURES_OFF',
   );
 }
 
@@ -190,7 +190,7 @@ function ofWebhooks({ workers }: AdminServiceParts): WebhookHandlers {
   const sent = (): WebhookHandlers => {
     const sender = workers()?.webhooks;
     if (sender !== undefined) return sender;
-    throw new ParleyError('BAD_FIELD', 'webhooks belong to a running node that serves people');
+    throw new ParleyError('BAD_FIELD', 'managing webhooks requires a running gateway node');
   };
   return {
     addWebhook: async (request) => sent().addWebhook(request),
@@ -208,7 +208,7 @@ function ofBackups({ backups }: AdminServiceParts): BackupHandlers {
   const kept = (): BackupHandlers => {
     const handlers = backups();
     if (handlers !== undefined) return handlers;
-    throw new ParleyError('BAD_FIELD', 'ask a running node that holds conversations');
+    throw new ParleyError('BAD_FIELD', 'this command requires a running broker node');
   };
   return {
     listBackups: async (request) => kept().listBackups(request),
@@ -319,7 +319,7 @@ function ofBots({
       const rules = { allowsPrivate: webhookPrivate !== 'off', setting: 'PARLEY_WEBHOOK_PRIVATE' };
       const fault = url === '' ? undefined : urlFault(url, rules);
       if (fault !== undefined)
-        throw new ParleyError('BAD_FIELD', `the URL is of no use: ${fault}`, { field: 'url' });
+        throw new ParleyError('BAD_FIELD', `invalid URL: ${fault}`, { field: 'url' });
       return (await administration()).setBotUrl(bot, url);
     },
   };

@@ -51,20 +51,20 @@ export function auditHandlers({
       if (!/^[0-9a-f]{32}$/.test(holds))
         throw new ParleyError(
           'BAD_FIELD',
-          'a hash has 32 digits from 0 to f, as "audit verify" shows it',
+          'the hash must be 32 hexadecimal digits, as printed by "audit verify"',
           {
             field: 'holds',
           },
         );
       const isThere = await store.holds(holds);
-      return { hash: holds, fault: isThere ? '' : 'no entry has this hash any more' };
+      return { hash: holds, fault: isThere ? '' : 'the entry with this hash no longer exists' };
     },
   };
 }
 
 function entryIdOf(after: string): string {
   if (after === '' || decodeUuid(after) !== undefined) return after.toLowerCase();
-  throw new ParleyError('BAD_FIELD', 'after is not the id of an entry', { field: 'after' });
+  throw new ParleyError('BAD_FIELD', 'after is not a valid entry ID', { field: 'after' });
 }
 
 /** Returns all identifiers under which the log may have recorded this name. */

@@ -74,7 +74,7 @@ describe('cluster admin service', () => {
     const connections = [10, 2, 32, 5];
     const unknownField = [122, 0];
     assert.equal(await unreachable([...connections, ...unknownField]), undefined);
-    assert.equal(await unreachable([10, 9]), 'it answers as another version does');
+    assert.equal(await unreachable([10, 9]), 'it runs an incompatible version');
   });
 
   it('sends reports that the previous version can read, so that it can find a node to drain to', async () => {
@@ -93,10 +93,13 @@ describe('cluster admin service', () => {
 
   it('does not drain the last node that serves clients', async () => {
     const away = new ParleyError('SHARD_UNAVAILABLE', 'nobody answers');
-    await assert.rejects(async () => service(away).drainNode({ node: 1 }), /no other node serves/);
+    await assert.rejects(
+      async () => service(away).drainNode({ node: 1 }),
+      /no other node currently serves/,
+    );
     await assert.rejects(
       async () => service(away, true).drainNode({ node: 1 }),
-      /no other node serves/,
+      /no other node currently serves/,
     );
   });
 
@@ -108,7 +111,7 @@ describe('cluster admin service', () => {
     const asked = service(broker, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });
     await assert.rejects(
       async () => asked.drainNode({ node: 1 }),
-      /no other node serves people now, so node 1/,
+      /no other node currently serves clients, so node 1/,
     );
     const both = codecOf(NodeReportSchema).encode({ state: { ...state, roles: [] } });
     const other = service(both, false, { ...gateway, clusterGateways: ['1=127.0.0.1:1'] });

@@ -90,8 +90,8 @@ export interface StoreOfOperator extends LogsOfOperator {
 const PART_MS = 1000;
 const GATEWAYS_MS = 3000;
 const DOES: Readonly<Record<'broker' | 'gateway', string>> = {
-  broker: 'holds conversations',
-  gateway: 'serves people',
+  broker: 'stores conversations',
+  gateway: 'serves clients',
 };
 
 export class ClusterService implements ClusterHandlers {
@@ -120,7 +120,7 @@ export class ClusterService implements ClusterHandlers {
   answer(name: string, request: Uint8Array): Promise<Uint8Array> {
     const method = nodeMethod(name);
     if (method === undefined)
-      return Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', `no method ${name}`));
+      return Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${name}`));
     return answerCall(this, method, request);
   }
 
@@ -148,7 +148,7 @@ export class ClusterService implements ClusterHandlers {
         version: programVersion(),
         notReady:
           report === undefined && hasRole(config, 'broker')
-            ? [...notReady, 'its store does not answer']
+            ? [...notReady, 'its store is not responding']
             : notReady,
         drained: this.#isDrained,
         connections,
@@ -251,13 +251,16 @@ export class ClusterService implements ClusterHandlers {
     const { nodeId } = config;
     this.#isThis(node);
     if (!brokerNodes(config).includes(node))
-      throw new ParleyError('BAD_FIELD', `node ${node} holds no conversations: it leads no shard`);
+      throw new ParleyError(
+        'BAD_FIELD',
+        `node ${node} stores no conversations, so it cannot lead a shard`,
+      );
     const known = cluster();
     if (known === undefined) throw starting();
     if (shard >= known.shards)
       throw new ParleyError(
         'BAD_FIELD',
-        `there is no shard ${shard}: they are 0 to ${known.shards - 1}`,
+        `shard ${shard} does not exist: shards are numbered 0 to ${known.shards - 1}`,
       );
     const own = hasRole(config, 'broker') ? await this.#store().report() : undefined;
     if (own?.shards[shard]?.isLeading === true) {
@@ -267,7 +270,7 @@ export class ClusterService implements ClusterHandlers {
     const { shards } = clusterView(await this.#askAll());
     const leader = shards.find((one) => one.shard === shard)?.leader ?? 0;
     if (leader === 0 || leader === nodeId)
-      throw new ParleyError('SHARD_UNAVAILABLE', `nobody leads shard ${shard} at the moment`);
+      throw new ParleyError('SHARD_UNAVAILABLE', `shard ${shard} currently has no leader`);
     return this.#callsOf(leader).transferShard({ shard, node });
   };
 
@@ -385,7 +388,7 @@ export class ClusterService implements ClusterHandlers {
       if (!others.some((state) => state?.notReady.length === 0 && does(state, role)))
         throw new ParleyError(
           'SHARD_UNAVAILABLE',
-          `no other node ${DOES[role]} now, so node ${nodeId} is not drained`,
+          `no other node currently ${DOES[role]}, so node ${nodeId} was not drained`,
         );
     }
   }
@@ -428,8 +431,8 @@ export class ClusterService implements ClusterHandlers {
     throw new ParleyError(
       'BAD_FIELD',
       nodes.length === 0
-        ? `there is no node ${node}: this server is alone, as node ${config.nodeId}`
-        : `there is no node ${node}: ${config.clusterGateways.length === 0 ? 'PARLEY_CLUSTER_NODES names' : 'PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS name'} ${nodes.join(', ')}`,
+        ? `node ${node} does not exist: this is a standalone server with node ID ${config.nodeId}`
+        : `node ${node} does not exist: ${config.clusterGateways.length === 0 ? 'PARLEY_CLUSTER_NODES lists' : 'PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS list'} ${nodes.join(', ')}`,
     );
   }
 }
@@ -445,7 +448,7 @@ function does({ roles }: { readonly roles: readonly string[] }, role: Role): boo
 /** A newer version may send fields that this version cannot decode. */
 function whyNot(error: unknown): string {
   return error instanceof DecodeError
-    ? 'it answers as another version does'
+    ? 'it runs an incompatible version'
     : toParleyError(error).message;
 }
 
@@ -461,7 +464,7 @@ export function noCluster({ dataDir }: Config): ClusterHandlers & MemberHandlers
     Promise.reject(
       new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `no server runs on ${dataDir}: ask where a node of the cluster runs${clusterHint(dataDir)}`,
+        `no server is running on ${dataDir}: run this command on a running cluster node${clusterHint(dataDir)}`,
       ),
     );
   return {

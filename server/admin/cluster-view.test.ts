@@ -26,7 +26,7 @@ function asked(
 
 describe('the cluster as one node sees it', () => {
   it("is assembled from each leader's report, including information about unresponsive nodes", () => {
-    const away = { ...asked(3, []), answer: 'nobody answers at host-3' };
+    const away = { ...asked(3, []), answer: 'no response from host-3' };
     const { nodes, shards } = clusterView([asked(1, [0, 1]), asked(2, [2]), away]);
     assert.deepEqual(
       shards.map(({ leader }) => leader),
@@ -37,7 +37,7 @@ describe('the cluster as one node sees it', () => {
       [
         [2, 4, 0, undefined],
         [1, 4, 0, undefined],
-        [0, undefined, 6, 'nobody answers at host-3'],
+        [0, undefined, 6, 'no response from host-3'],
       ],
     );
   });
@@ -49,7 +49,7 @@ describe('the cluster as one node sees it', () => {
     const answer = { ...follower.answer, replicas };
     const { nodes, shards } = clusterView([
       { ...follower, answer },
-      { ...asked(2, []), answer: 'nobody answers at host-2' },
+      { ...asked(2, []), answer: 'no response from host-2' },
     ]);
     assert.deepEqual([shards[0]?.leader, nodes[1]?.shardsLed], [2, 4]);
   });

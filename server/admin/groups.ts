@@ -66,7 +66,7 @@ export class Groups implements GroupHandlers {
       changesThrough: 0,
     });
     if (found?.conversation?.kind !== 'group')
-      throw new ParleyError('CONVERSATION_UNKNOWN', 'there is no group with this id');
+      throw new ParleyError('CONVERSATION_UNKNOWN', 'group not found');
     const ids = found.members.map(({ user }) => encodeId('usr', user));
     const names = new Map<string, { username?: string; displayName?: string }>();
     for (let i = 0; i < ids.length; i += USERS_AT_ONCE)
@@ -144,7 +144,9 @@ function placeIn(text: string): Place {
   if (text === '') return placeOfShard(0);
   const [, shard, through, after = ''] = PLACE.exec(text) ?? [];
   if (shard === undefined)
-    throw new ParleyError('BAD_FIELD', 'after is not the `next` of an answer', { field: 'after' });
+    throw new ParleyError('BAD_FIELD', 'after must be the `next` value of a previous response', {
+      field: 'after',
+    });
   const last = after === 'all' ? undefined : new Uint8Array(Buffer.from(after, 'hex'));
   return { shard: Number(shard), through: Number(through), after: last };
 }

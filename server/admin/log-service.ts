@@ -50,7 +50,7 @@ export class LogService {
       if ((level() ?? FEATURE_LEVEL_MAX) < FEATURE_LEVEL.kept)
         throw new ParleyError(
           'FEATURE_DISABLED',
-          'the upgrade is held, and the version before could not read logs that have moved: finish it first',
+          'the upgrade is on hold, and the previous version cannot read moved logs: finish the upgrade first',
         );
       mustHaveSnapshotPlace(config);
     }
@@ -84,14 +84,14 @@ export class LogService {
     const found = [...logTroubles(shards, engine, !config.logUrl.isEmpty())];
     if (snapshotsFailing > 0)
       found.push({
-        what: `cannot keep up the snapshots of ${snapshotsFailing} shards, whose logs grow and keep deleted text`,
+        what: `cannot update the snapshots of ${snapshotsFailing} shards, so their logs keep growing and retain deleted text`,
         advice:
-          'see that media storage can be written and the engine trimmed; the log has the cause',
+          'check that media storage is writable and that the log engine can be trimmed; the server log shows the cause',
       });
     if (engine !== undefined && areSnapshotsOnOwnDisk(config))
       found.push({
-        what: 'keeps its snapshots in its data directory, and would lose messages with that disk',
-        advice: 'move the folder media elsewhere and name it in PARLEY_MEDIA_DIR',
+        what: 'stores its snapshots in its data directory, and would lose messages if that disk failed',
+        advice: 'move the media folder elsewhere and set PARLEY_MEDIA_DIR to its path',
       });
     return found;
   }
@@ -111,7 +111,7 @@ export class LogService {
         const { reason, message } = toParleyError(error);
         // A node that is down or still starting learns of the move from the others.
         if (report !== undefined && report.replicas.length > 0)
-          throw new ParleyError(reason, `node ${node} cannot follow this move: ${message}`);
+          throw new ParleyError(reason, `node ${node} cannot take part in this move: ${message}`);
       }
     }
   }
@@ -173,29 +173,30 @@ export function logTroubles(
   const count = (state: ShardReport['engineState']): number =>
     shards.filter(({ engineState }) => engineState === state).length;
   const found: Trouble[] = (engine?.durability?.warnings ?? []).map((advice) => ({
-    what: 'uses a log engine that can lose what it has acknowledged',
+    what: 'uses a log engine that can lose acknowledged writes',
     advice,
   }));
   if (engine?.trouble !== undefined)
     found.push({
       what: `cannot use the log engine: ${engine.trouble}`,
-      advice: 'start the engine, or correct PARLEY_LOG_URL; sends go on by themselves',
+      advice: 'start the engine, or correct PARLEY_LOG_URL; sends resume automatically',
     });
   if (count('lost') > 0)
     found.push({
-      what: `has messages of ${count('lost')} shards that the log engine has lost`,
+      what: `has messages in ${count('lost')} shards that the log engine has lost`,
       advice:
-        'put the engine’s data back, or stop all nodes and leave it with parley recover --force',
+        'restore the engine’s data, or stop all nodes and abandon the engine with parley recover --force',
     });
   if (count('lacking') > 0)
     found.push({
-      what: `lacks more of ${count('lacking')} shards than the log engine holds`,
-      advice: 'start another node that holds them, or see that the snapshots can be read',
+      what: `is missing entries in ${count('lacking')} shards that the log engine no longer has`,
+      advice:
+        'start another node that stores these shards, or check that the snapshots are readable',
     });
   if (hasSetting && engine === undefined && shards.some(({ isAbsent }) => !isAbsent))
     found.push({
-      what: 'has PARLEY_LOG_URL, but keeps its logs itself',
-      advice: 'move them with parley log move --to <url>, or take the setting away',
+      what: 'has PARLEY_LOG_URL set, but stores its logs locally',
+      advice: 'move them with parley log move --to <url>, or remove the setting',
     });
   return found;
 }
@@ -208,7 +209,7 @@ function mustBeLogUrl(url: string): void {
   if (!isLogUrl(url))
     throw new ParleyError(
       'BAD_FIELD',
-      'logs go to own, to postgres://user:password@host/database or to kafka://host/prefix; in a password write / ? # @ % as %2F %3F %23 %40 %25',
+      'the destination must be own, postgres://user:password@host/database or kafka://host/prefix; in a password, encode / ? # @ % as %2F %3F %23 %40 %25',
     );
 }
 
@@ -218,6 +219,6 @@ function notMoved(missing: number, { shards, nodes }: Plain<Logs>): ParleyError 
   );
   return new ParleyError(
     'SHARD_UNAVAILABLE',
-    `${missing} of ${shards} shards have not arrived${causes.length === 0 ? '' : ` (${causes.join('; ')})`}. A shard moves only while most of its nodes are there and keep up. Nothing is lost: give the same command again`,
+    `${missing} of ${shards} shards have not been moved${causes.length === 0 ? '' : ` (${causes.join('; ')})`}. A shard can move only while a majority of its nodes are running and caught up. No data is lost: run the command again`,
   );
 }

@@ -40,7 +40,7 @@ export class Operators implements OperatorPort {
     const { desk } = this.#parts;
     const method = ADMIN_METHODS.find(({ name }) => name === call.method);
     if (method === undefined)
-      throw new ParleyError('PROTOCOL_UNSUPPORTED', `no method ${call.method}`);
+      throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${call.method}`);
     const { operator, refusal } =
       call.serviceToken === '' ? await this.#person(method, call) : await this.#service(call);
     if (refusal !== undefined) return desk.refuse({ method, operator }, call.request, refusal);
@@ -51,7 +51,7 @@ export class Operators implements OperatorPort {
     const { tokenId, name, scopes } = await this.#parts.identity().verifyServiceToken(serviceToken);
     const operator = { by: `token ${tokenId}`, from: address, name };
     if (scopes.includes('admin')) return { operator };
-    const text = 'the token lacks the scope admin';
+    const text = 'the token does not have the admin scope';
     return { operator, refusal: new ParleyError('SCOPE_REQUIRED', text, { scope: 'admin' }) };
   }
 
@@ -75,12 +75,12 @@ export class Operators implements OperatorPort {
 }
 
 function notAdmin(): ParleyError {
-  return new ParleyError('ROLE_REQUIRED', 'this is for accounts with the role admin');
+  return new ParleyError('ROLE_REQUIRED', 'this requires the admin role');
 }
 
 function staleSignIn(): ParleyError {
   return new ParleyError(
     'STEP_UP_REQUIRED',
-    'this hands out access or cannot be undone: sign in again, and repeat it within 15 minutes',
+    'this action grants access or cannot be undone: sign in again, and retry within 15 minutes',
   );
 }

@@ -29,7 +29,7 @@ export function peopleHandlers({
       if (passwords === 'off' && oidcLink !== 'username')
         throw new ParleyError(
           'FEATURE_DISABLED',
-          'nobody could sign in to such an account: passwords are off here, and PARLEY_OIDC_LINK is not "username". Invite the person instead',
+          'no one could sign in to this account: passwords are disabled, and PARLEY_OIDC_LINK is not "username". Invite the user instead',
           { feature: 'passwords' },
         );
       const { office } = await administration();

@@ -51,10 +51,10 @@ export function ofPrivacy({ administration, workers }: PrivacyServiceParts): Pri
       if (work === undefined)
         throw new ParleyError(
           'BAD_FIELD',
-          'no running server that serves people uses this data directory: start it first',
+          'no gateway node is running on this data directory: start the server first',
         );
       if (keepMs !== 0 && (keepMs < HOUR_MS || keepMs > KEEP_MS_MAX))
-        throw new ParleyError('BAD_FIELD', 'messages are kept for an hour at least', {
+        throw new ParleyError('BAD_FIELD', 'the retention period must be at least one hour', {
           field: 'keepMs',
         });
       return { changed: await work.keepMessages(conversationId, keepMs) };

@@ -68,10 +68,10 @@ export async function stoppedStatus({ dataDir }: Config): Promise<Fields<ServerS
 
 function whyStopped(dataDir: string, user: number | undefined): string {
   if (nodeDirectoriesIn(dataDir).length > 0)
-    return 'this is the directory of several nodes ("parley cluster"), and none of them answers';
+    return 'this directory belongs to a local cluster ("parley cluster"), and none of its nodes is responding';
   if (user !== undefined)
-    return `process ${user} uses this data directory and does not answer: a server that begins or ends, or another command`;
+    return `process ${user} is using this data directory but is not responding: it may be a server that is starting or stopping, or another command`;
   return existsSync(dataDir)
-    ? 'no server runs on this data directory'
-    : 'this data directory does not exist; --data-dir or PARLEY_DATA_DIR names another';
+    ? 'no server is running on this data directory'
+    : 'this data directory does not exist; specify another with --data-dir or PARLEY_DATA_DIR';
 }

@@ -23,7 +23,7 @@ export async function withSocketPath<T>(
     if (!fits(short))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `the path of the socket ${path} is too long, and so is ${place}: set TMPDIR to a short one`,
+        `the socket path ${path} is too long, and so is ${place}: set TMPDIR to a shorter path`,
       );
     symlinkSync(dirname(path), link);
     return await work(short);

@@ -24,11 +24,11 @@ describe('node self-diagnosis', () => {
   });
 
   it('reports problems with push services, webhooks, search and the disk', () => {
-    assert.match(words({ parley_push_places_away: 1 }), /^gets no notifications through/);
+    assert.match(words({ parley_push_places_away: 1 }), /^cannot deliver notifications/);
     assert.match(words({ parley_webhooks_paused: 2 }), /^has paused a webhook/);
-    assert.match(words({ parley_search_lag_seconds: 601 }), /^does not find new messages/);
-    assert.match(words({}, [1900]), /^has a slow disk: .* 1 times, at most 1\.9 s$/);
-    assert.match(words({}, [250, 300, 210]), /3 times, at most 0\.3 s$/);
+    assert.match(words({ parley_search_lag_seconds: 601 }), /^cannot search new messages/);
+    assert.match(words({}, [1900]), /^has a slow disk: 1 syncs .* the longest 1\.9 s$/);
+    assert.match(words({}, [250, 300, 210]), /3 syncs .* the longest 0\.3 s$/);
   });
 
   it('reports an SSO provider that failed within the last hour', () => {
@@ -54,11 +54,11 @@ describe('node self-diagnosis', () => {
       assert.equal(await inDays(1), '');
       assert.match(
         await inDays(5),
-        /^has a certificate that ends on \d{4}-\d\d-\d\d: .*cert\.pem$/,
+        /^has a certificate that expires on \d{4}-\d\d-\d\d: .*cert\.pem$/,
       );
-      assert.match(await inDays(11), /^has a certificate that ended on /);
+      assert.match(await inDays(11), /^has a certificate that expired on /);
       writeFileSync(tlsCertFile, 'nothing');
-      assert.match(await inDays(1), /^cannot read its certificate /);
+      assert.match(await inDays(1), /^can no longer read its certificate /);
     } finally {
       rmSync(folder, { recursive: true });
     }

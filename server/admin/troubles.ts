@@ -27,28 +27,29 @@ const BOUNDS: readonly (Trouble & { readonly metric: string; readonly above: num
   {
     metric: 'parley_push_places_away',
     above: 0,
-    what: 'gets no notifications through: a push service refuses them or does not answer',
+    what: 'cannot deliver notifications: a push service is rejecting them or not responding',
     advice:
-      'see what it answers with parley push trace <message>; keys of a platform that ended are the usual cause. Notifications wait for up to a day',
+      'check its response with parley push trace <message>; expired platform credentials are the usual cause. Notifications are queued for up to a day',
   },
   {
     metric: 'parley_webhooks_paused',
     above: 0,
-    what: 'has paused a webhook that took nothing for a day',
-    advice: 'see which and why with parley webhook list, then parley webhook resume <webhook>',
+    what: 'has paused a webhook whose deliveries failed for a day',
+    advice:
+      'find the webhook and the cause with parley webhook list, then run parley webhook resume <webhook>',
   },
   {
     metric: 'parley_send_hook_paused',
     above: 0,
-    what: 'cannot ask the service that PARLEY_SEND_HOOK_URL names',
+    what: 'cannot reach the service at PARLEY_SEND_HOOK_URL',
     advice: 'start that service, or correct its address',
   },
   {
     metric: 'parley_search_lag_seconds',
     above: SEARCH_LAG_S_MAX,
-    what: 'does not find new messages: the index is more than ten minutes behind',
+    what: 'cannot search new messages: the index is more than ten minutes behind',
     advice:
-      'unless the node is full of sends, look at the accounts’ PostgreSQL and at its disk; the index catches up by itself',
+      'unless the node is under heavy send load, check the accounts database and its disk; the index catches up automatically',
   },
 ];
 
@@ -63,8 +64,8 @@ export function troublesOf(
   const longestMs = Math.max(0, ...syncs);
   if (syncs.length >= SLOW_TIMES_MIN || longestMs >= VERY_SLOW_MS)
     found.push({
-      what: `has a slow disk: within ten minutes a sync took more than 0.2 s ${syncs.length} times, at most ${(longestMs / 1000).toFixed(1)} s`,
-      advice: 'see what else writes there, and look at the kernel’s log for errors of the disk',
+      what: `has a slow disk: ${syncs.length} syncs in the last ten minutes took more than 0.2 s, the longest ${(longestMs / 1000).toFixed(1)} s`,
+      advice: 'check what else writes to the disk, and check the kernel log for disk errors',
     });
   return found;
 }
@@ -74,8 +75,8 @@ export function upgradeTroubles(level: number | undefined): readonly Trouble[] {
   if (level === undefined || level === FEATURE_LEVEL_MAX) return [];
   return [
     {
-      what: 'holds an upgrade: what the version before does not know is refused',
-      advice: 'once you need no way back, restart it with PARLEY_UPGRADE=finish',
+      what: 'has an upgrade on hold: features that the previous version does not support are rejected',
+      advice: 'when you no longer need rollback, restart it with PARLEY_UPGRADE=finish',
     },
   ];
 }
@@ -88,9 +89,9 @@ export function providerTroubles(
   const time = new Date(failure.timeMs).toISOString().slice(11, 19);
   return [
     {
-      what: `could not use the provider of sign-ins at ${time} UTC: ${failure.cause}`,
+      what: `could not use the identity provider at ${time} UTC: ${failure.cause}`,
       advice:
-        'see that it runs, check PARLEY_OIDC_ISSUER and the client’s id and secret, then sign in by it once',
+        'check that the provider is running and that PARLEY_OIDC_ISSUER and the client ID and secret are correct, then sign in with SSO once',
     },
   ];
 }
@@ -106,16 +107,19 @@ export async function certificateTroubles(
 }
 
 async function certificateTrouble(file: string, nowMs: number): Promise<Trouble | undefined> {
-  const advice = `renew it into the same file, with its key: both are taken within seconds`;
+  const advice = 'replace the certificate and key files in place; both are reloaded within seconds';
   try {
     const endMs = new X509Certificate(await readFile(file)).validToDate.getTime();
     if (endMs - nowMs > CERTIFICATE_MS) return undefined;
     const day = new Date(endMs).toISOString().slice(0, 10);
     return {
-      what: `has a certificate that ${endMs < nowMs ? 'ended' : 'ends'} on ${day}: ${file}`,
+      what: `has a certificate that ${endMs < nowMs ? 'expired' : 'expires'} on ${day}: ${file}`,
       advice,
     };
   } catch {
-    return { what: `cannot read its certificate ${file} any more, and uses the old one`, advice };
+    return {
+      what: `can no longer read its certificate ${file}, and is using the previous one`,
+      advice,
+    };
   }
 }

@@ -135,7 +135,9 @@ export class ClusterLinks {
       unmark(dataDir, 'founding');
       await this.#calls.introduce(introductionFrom(dataDir));
     } catch (error) {
-      log.warn('other nodes could not be told that the cluster works', { cause: String(error) });
+      log.warn('could not notify other nodes that the cluster is running', {
+        cause: String(error),
+      });
     }
   }
 

@@ -96,7 +96,7 @@ describe('a node without data', () => {
     await find(4, [[{ clusterFile: 'of a later epoch', isFounding: false }, NEW]]);
     assert.equal(readFileSync(join(dataDir, 'cluster.json'), 'utf8'), 'of a later epoch');
     mkdirSync(join(dataDir, 'store-0'));
-    assert.throws(() => forgetCluster(dataDir), /holds conversations, but PARLEY_ROLES says/);
+    assert.throws(() => forgetCluster(dataDir), /contains conversations, but PARLEY_ROLES/);
     assert.ok(existsSync(join(dataDir, 'cluster.json')), 'nothing was touched');
   });
 
@@ -120,7 +120,7 @@ describe('a node without data', () => {
 
     it('is rejected without the setting if the founder has it, until the cluster has served users', async () => {
       const cluster = await follow(true, true);
-      assert.throws(() => mustFoundAlike(dataDir, cluster, false), /founded with PARLEY_LOG_URL/);
+      assert.throws(() => mustFoundAlike(dataDir, cluster, false), /created with PARLEY_LOG_URL/);
       mustFoundAlike(dataDir, cluster, true);
       unmark(dataDir, 'founding');
       mustFoundAlike(dataDir, cluster, false);
@@ -128,7 +128,7 @@ describe('a node without data', () => {
 
     it('is rejected with the setting if the founder lacks it and its file does not mention engines', async () => {
       const cluster = await follow(false, true);
-      assert.throws(() => mustFoundAlike(dataDir, cluster, true), /founded without PARLEY_LOG_URL/);
+      assert.throws(() => mustFoundAlike(dataDir, cluster, true), /created without PARLEY_LOG_URL/);
       mustFoundAlike(dataDir, cluster, false);
       assert.doesNotMatch(introductionFrom(dataDir).clusterFile, /"engine"/);
     });
@@ -149,12 +149,12 @@ describe('a node without data', () => {
   it('keeps the node number that its data was created with', () => {
     keepNodeNumber(dataDir, 2);
     keepNodeNumber(dataDir, 2);
-    assert.throws(() => keepNodeNumber(dataDir, 3), /is the data of node 2/);
+    assert.throws(() => keepNodeNumber(dataDir, 3), /contains the data of node 2/);
   });
 
   it('treats the data of a standalone node as belonging to node 1', () => {
     writeFileSync(join(dataDir, 'cluster.json'), 'the file');
     keepNodeNumber(dataDir, 1);
-    assert.throws(() => keepNodeNumber(dataDir, 2), /is the data of node 1/);
+    assert.throws(() => keepNodeNumber(dataDir, 2), /contains the data of node 1/);
   });
 });

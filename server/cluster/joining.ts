@@ -70,7 +70,7 @@ export async function findCluster(parts: JoiningParts): Promise<void> {
       return;
     }
     if (round % TOLD_EVERY === 0)
-      log.info('a new node waits for the others to found the cluster', {
+      log.info('this new node is waiting for the others to form the cluster', {
         silent: silent.join(', '),
       });
     await sleep(ASK_AGAIN_MS);
@@ -91,8 +91,8 @@ export function mustFoundAlike(
   throw new ParleyError(
     'BAD_FIELD',
     beginsOnEngine
-      ? 'this new cluster was founded with PARLEY_LOG_URL, which this node lacks: give it the same address. To begin without an engine, empty the data directories of all nodes and remove the folder snapshots of media storage'
-      : 'this new cluster was founded without PARLEY_LOG_URL, which this node has: start it without that setting. Once the cluster runs, "parley log move" takes its logs to the engine',
+      ? 'this new cluster was created with PARLEY_LOG_URL, which is not set on this node: set it to the same URL. To start over without a log engine, empty the data directories of all nodes and remove the snapshots folder from media storage'
+      : 'this new cluster was created without PARLEY_LOG_URL, which is set on this node: start it without that setting. Once the cluster is running, use "parley log move" to move its logs to the engine',
   );
 }
 
@@ -111,7 +111,7 @@ export function forgetCluster(dataDir: string): void {
   if (existsSync(join(dataDir, 'store-0')))
     throw new ParleyError(
       'BAD_FIELD',
-      `${dataDir} holds conversations, but PARLEY_ROLES says that this node has none: move it away once the other nodes hold everything (parley node list), or set PARLEY_ROLES back`,
+      `${dataDir} contains conversations, but PARLEY_ROLES does not include broker: move it aside once the other nodes have all the data (parley node list), or revert PARLEY_ROLES`,
     );
   rmSync(join(dataDir, CLUSTER_FILE), { force: true });
 }
@@ -160,7 +160,7 @@ export function keepNodeNumber(dataDir: string, node: number): void {
   if (own !== node)
     throw new ParleyError(
       'BAD_FIELD',
-      `${dataDir} is the data of node ${own}, but PARLEY_NODE_ID says that this is node ${node}`,
+      `${dataDir} contains the data of node ${own}, but PARLEY_NODE_ID is ${node}`,
     );
   if (known === undefined && node !== 1) createFirst(file, `${node}\n`);
 }

@@ -55,7 +55,7 @@ export function mustNameNoEngine({ logUrl }: Config): void {
   if (logUrl.isEmpty()) return;
   throw new ParleyError(
     'BAD_FIELD',
-    'this begins a new epoch on logs that the nodes keep themselves: take PARLEY_LOG_URL out of the settings of all nodes first. If only disks were lost, nothing of this is needed: start the nodes empty, and they come back from the engine and the snapshots',
+    'this starts a new epoch with logs stored on the nodes: first remove PARLEY_LOG_URL from the settings of all nodes. If only disks were lost, you do not need this command: start the nodes with empty data directories, and they recover from the log engine and the snapshots',
   );
 }
 
@@ -68,12 +68,12 @@ export async function recoverNode(
   if (!existsSync(join(dataDir, CLUSTER_FILE)))
     throw new ParleyError(
       'BAD_FIELD',
-      `${dataDir} is not the data directory of a server that has run: name it with --data-dir or PARLEY_DATA_DIR`,
+      `${dataDir} is not an initialized data directory: specify one with --data-dir or PARLEY_DATA_DIR`,
     );
   if (!hasRole(config, 'broker'))
     throw new ParleyError(
       'BAD_FIELD',
-      'this node holds no conversations: recover those of PARLEY_CLUSTER_NODES, then start this one anew',
+      'this node stores no conversations: recover the nodes in PARLEY_CLUSTER_NODES, then restart this node',
     );
   const data = takeDataDirectory(dataDir);
   try {
@@ -136,14 +136,11 @@ function newEpoch({ old, given, isShared, isBegun }: EpochWanted): number {
   if (given === undefined && !isShared) return fresh;
   if (given === old && isBegun) return old;
   if (given === old)
-    throw new ParleyError(
-      'BAD_FIELD',
-      `this node has begun epoch ${old} already: nothing is to do`,
-    );
+    throw new ParleyError('BAD_FIELD', `this node has already started epoch ${old}: nothing to do`);
   if (given !== undefined && given > old && Math.abs(given - fresh) <= EPOCH_GOOD_S) return given;
   throw new ParleyError(
     'BAD_FIELD',
-    `all survivors have to name the same new epoch, for this recovery alone: add --epoch ${fresh} here and on the others. Each shard goes on from one of them, so they should have run together last`,
+    `all surviving nodes must use the same new epoch, unique to this recovery: add --epoch ${fresh} here and on the others. Each shard continues from one of them, so they should be nodes that were last running together`,
   );
 }
 
@@ -160,7 +157,7 @@ function beginnersOf(
   if (unknown.length > 0 || !survivors.includes(nodeId))
     throw new ParleyError(
       'BAD_FIELD',
-      `--survivors names nodes of PARLEY_CLUSTER_NODES, which still lists the lost ones, and among them this node, ${nodeId}`,
+      `--survivors must include this node (${nodeId}) and only nodes in PARLEY_CLUSTER_NODES, which must still list the lost nodes`,
     );
   const places = placeShards({ shards, nodes, replicas });
   const beginners = survivorsOf(places, survivors as readonly ReplicaId[]);
@@ -168,7 +165,7 @@ function beginnersOf(
   if (lost.length > 0)
     throw new ParleyError(
       'SHARD_UNAVAILABLE',
-      `none of these nodes holds shard ${lost.join(', ')}: bring back one more node, or restore backups of the nodes`,
+      `none of these nodes stores shard ${lost.join(', ')}: bring back another node, or restore the nodes from backups`,
     );
   return beginners.filter((node) => node !== undefined);
 }

@@ -40,7 +40,7 @@ describe('a broker node', () => {
 
   it('exits with the reason, without opening a log, if the cluster was recovered without it', async () => {
     answer = nodeOf('aa', 6);
-    await assert.rejects(watch.admit(), /opens no log/);
+    await assert.rejects(watch.admit(), /will not open its logs/);
     assert.equal(ends, 1);
     assert.match(errors.join(), /from before the cluster was recovered.*move its data directory/);
   });
@@ -71,7 +71,7 @@ describe('a broker node', () => {
     ofSecond = nodeOf('bb', 1);
     await time.advance(2000);
     assert.equal(ends, 1);
-    assert.match(errors.join(), /belong to another cluster/);
+    assert.match(errors.join(), /belongs to a different cluster/);
   });
 
   it('queries only the nodes that have no Link to it', async () => {

@@ -27,9 +27,9 @@ interface RecoveryWatchParts {
 
 const ASK_AGAIN_MS = 2000;
 const BEFORE_RECOVERY =
-  'the data of this node are from before the cluster was recovered, and it would acknowledge messages that the cluster never gets: move its data directory away, and start it empty, without PARLEY_LOG_URL if it has one';
+  "this node's data is from before the cluster was recovered, so it would acknowledge messages that the cluster never receives: move its data directory aside and start it empty, without PARLEY_LOG_URL";
 const FOREIGN =
-  'the data of this node belong to another cluster than those of most nodes in PARLEY_CLUSTER_NODES: give it its own data directory or an empty one, or correct that list';
+  "this node's data belongs to a different cluster than most nodes in PARLEY_CLUSTER_NODES: use its own data directory or an empty one, or correct the node list";
 
 export class RecoveryWatch {
   readonly #parts: RecoveryWatchParts;
@@ -46,7 +46,8 @@ export class RecoveryWatch {
    */
   async admit(): Promise<void> {
     await this.#look();
-    if (this.#isOver) throw new ParleyError('DRAINING', 'the node ends, and opens no log');
+    if (this.#isOver)
+      throw new ParleyError('DRAINING', 'the node is stopping and will not open its logs');
     if (this.#timer === undefined) this.#askLater();
   }
 
@@ -59,7 +60,7 @@ export class RecoveryWatch {
     if (this.#isOver) return;
     const { timers, log } = this.#parts;
     const failed = (error: unknown): void =>
-      log.warn('the other nodes could not be asked for their epoch', { cause: String(error) });
+      log.warn('could not query the other nodes for their epoch', { cause: String(error) });
     this.#timer = timers.after(ASK_AGAIN_MS, () => {
       void this.#look()
         .catch(failed)

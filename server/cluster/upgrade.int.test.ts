@@ -55,7 +55,7 @@ describe('the feature level of a data directory', () => {
 
   it('is reported by the doctor for as long as the upgrade is held', () => {
     put(BEFORE);
-    assert.match(upgradeTroubles(start('hold'))[0]?.what ?? '', /holds an upgrade/);
+    assert.match(upgradeTroubles(start('hold'))[0]?.what ?? '', /has an upgrade on hold/);
     assert.deepEqual(upgradeTroubles(start('finish')), []);
   });
 
@@ -76,7 +76,7 @@ describe('the feature level of a data directory', () => {
       put(text);
       assert.throws(
         () => start('finish'),
-        /written by a newer version of Parley.*start that version/,
+        /written by a newer version of Parley.*start the newer version/,
       );
       assert.equal(file(), text);
     }

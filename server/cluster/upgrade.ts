@@ -13,11 +13,14 @@ export function withLevel(stored: Cluster, upgrade: Config['upgrade'], log: Logg
   if (stored.level === FEATURE_LEVEL_MAX) return stored;
   const levels = { before: stored.level, known: FEATURE_LEVEL_MAX };
   if (upgrade === 'finish') {
-    log.info('the upgrade is finished here: older versions will refuse this data', levels);
+    log.info(
+      'the upgrade is finished on this node: older versions can no longer open this data',
+      levels,
+    );
     return { ...stored, level: FEATURE_LEVEL_MAX };
   }
   log.warn(
-    'the upgrade is held: the version before can still use this data, and what it does not know is refused; to finish, start with PARLEY_UPGRADE=finish',
+    'the upgrade is on hold: the previous version can still open this data, and features that it does not support are rejected; to finish, start with PARLEY_UPGRADE=finish',
     levels,
   );
   return stored;

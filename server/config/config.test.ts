@@ -74,14 +74,18 @@ describe('configuration', () => {
       ['a gateway', { ...four, ...accounts, PARLEY_ROLES: 'gateway' }, undefined],
       ['a broker, which needs no accounts', { ...nodes, PARLEY_ROLES: 'broker' }, undefined],
       ['a node that does both beside them', { ...nodes, ...accounts }, undefined],
-      ['no role', { PARLEY_ROLES: '' }, /names no role/],
+      ['no role', { PARLEY_ROLES: '' }, /at least one role/],
       [
         'an unknown one',
         { PARLEY_ROLES: 'master' },
-        /PARLEY_ROLES: "master" is not a list of roles/,
+        /PARLEY_ROLES: "master" is not a comma-separated list of roles/,
       ],
-      ['a first node that holds nothing', { PARLEY_ROLES: 'gateway' }, /name those that hold/],
-      ['a lone broker', { PARLEY_ROLES: 'broker' }, /name those that hold/],
+      [
+        'a first node that holds nothing',
+        { PARLEY_ROLES: 'gateway' },
+        /separate roles require a cluster/,
+      ],
+      ['a lone broker', { PARLEY_ROLES: 'broker' }, /separate roles require a cluster/],
       [
         'a gateway without accounts',
         { ...four, PARLEY_ROLES: 'gateway' },
@@ -95,12 +99,12 @@ describe('configuration', () => {
       [
         'a gateway that the list takes for a broker',
         { ...nodes, ...accounts, PARLEY_ROLES: 'gateway' },
-        /node 1 holds no conversations: name it in PARLEY_CLUSTER_GATEWAYS/,
+        /node 1 the broker role: list it in PARLEY_CLUSTER_GATEWAYS/,
       ],
       [
         'a number of two nodes',
         { ...nodes, ...accounts, PARLEY_CLUSTER_GATEWAYS: '2=d:1' },
-        /name a node twice/,
+        /list a node twice/,
       ],
     ];
     for (const [title, env, problem] of cases)
@@ -137,15 +141,15 @@ describe('configuration', () => {
     assert.equal(problems.length, 8);
     const all = problems.join('\n');
     assert.match(all, /PARLEY_HTTP_PORT: "70000" is not a whole number from 0 to 65535 \(port\)/);
-    assert.match(all, /PARLEY_SIGNUP: "maybe" is none of open, invite, closed/);
+    assert.match(all, /PARLEY_SIGNUP: "maybe" is not one of open, invite, closed/);
     assert.match(all, /PARLEY_ALLOWED_ORIGINS/);
     assert.match(
       all,
-      /PARLEY_TRUSTED_PROXIES: "[^"]*" is not a list of addresses or CIDR ranges separated by commas/,
+      /PARLEY_TRUSTED_PROXIES: "[^"]*" is not a comma-separated list of addresses or CIDR ranges/,
     );
     assert.match(all, /PARLEY_GROUP_MEMBERS_MAX/);
     assert.match(all, /--shards: "0"/);
-    assert.match(all, /--colour: there is no such flag/);
+    assert.match(all, /--colour: unknown flag/);
   });
 
   it('rejects settings that contradict each other', () => {
@@ -160,7 +164,7 @@ describe('configuration', () => {
       PARLEY_OIDC_CLIENT_ID: 'parley',
       PARLEY_OIDC_LINK: 'username',
     };
-    assert.match(problemsOf({ env: byName }).join(), /anybody could make the account/);
+    assert.match(problemsOf({ env: byName }).join(), /anyone could register an account/);
     for (const issuer of [
       'https://accounts.google.com',
       'https://login.microsoftonline.com/common/v2.0',
@@ -172,12 +176,12 @@ describe('configuration', () => {
     for (const pair of ['crew', 'crew=Crew', '=cnv_7e4hhjxxyfh6xtdvqg4yx3p9xt'])
       assert.match(
         problemsOf({ env: { PARLEY_OIDC_CHAT_GROUPS: pair } }).join(),
-        /is not a list of pairs like crew=cnv_/,
+        /is not a comma-separated list of pairs like crew=cnv_/,
       );
     assert.equal(load({ env: { ...byName, PARLEY_PASSWORDS: 'off' } }).config.signup, 'open');
     assert.match(
       problemsOf({ env: { PARLEY_NODE_TLS_CA_FILE: 'ca.pem' } }).join(),
-      /PARLEY_NODE_TLS_CERT_FILE, .* are set together/,
+      /PARLEY_NODE_TLS_CERT_FILE, .* must be set together/,
     );
   });
 
@@ -211,7 +215,7 @@ describe('configuration', () => {
     assert.equal(config.postgresUrl.reveal(), url);
     const seen = [inspect(config), JSON.stringify(config), `${config.postgresUrl.toString()}`];
     for (const text of seen) assert.ok(!text.includes('hunter2') && text.includes('[redacted]'));
-    assert.match(problemsOf({ flags: ['--postgres-url', url] }).join(), /no such flag/);
+    assert.match(problemsOf({ flags: ['--postgres-url', url] }).join(), /unknown flag/);
   });
 
   it('reads a secret from a file, and does not echo an invalid secret in the error', () => {

@@ -171,9 +171,9 @@ function readFlags(flags: readonly string[], problems: string[]): Record<string,
   command.configureOutput({ writeErr: () => undefined });
   try {
     const { operands, unknown } = command.parseOptions([...flags]);
-    for (const left of [...operands, ...unknown]) problems.push(`${left}: there is no such flag`);
+    for (const left of [...operands, ...unknown]) problems.push(`${left}: unknown flag`);
   } catch (cause) {
-    problems.push(cause instanceof Error ? cause.message.replace(/^error: /, '') : 'bad flags');
+    problems.push(cause instanceof Error ? cause.message.replace(/^error: /, '') : 'invalid flags');
   }
   return command.opts();
 }
@@ -198,11 +198,11 @@ function problemOf(entry: ConfigEntry, text: string): string | undefined {
       return `is not a whole number from ${entry.min} to ${entry.max} (${entry.unit})`;
     }
     case 'choice':
-      return entry.choices.includes(text) ? undefined : `is none of ${entry.choices.join(', ')}`;
+      return entry.choices.includes(text) ? undefined : `is not one of ${entry.choices.join(', ')}`;
     case 'list':
       return listOf(text).every((item) => entry.pattern.test(item))
         ? undefined
-        : `is not a list of ${entry.unit} separated by commas`;
+        : `is not a comma-separated list of ${entry.unit}`;
     case 'path':
       return text.includes('\0') ? 'is not a path' : undefined;
     case 'text':
@@ -271,19 +271,17 @@ function checkTogether(config: Config, problems: string[]): void {
   atMost('walSegmentBytes', 'walBytesMax');
   if (config.keyFile.startsWith(`${config.dataDir}/`))
     problems.push(
-      `${envNameOf('keyFile')} lies inside the data directory, so every backup would hold the key beside the data`,
+      `${envNameOf('keyFile')} is inside the data directory, so every backup would contain the key along with the data`,
     );
   if ((config.tlsCertFile === '') !== (config.tlsKeyFile === ''))
-    problems.push('PARLEY_TLS_CERT_FILE and PARLEY_TLS_KEY_FILE are set together or not at all');
+    problems.push('PARLEY_TLS_CERT_FILE and PARLEY_TLS_KEY_FILE must be set together');
   const nodeTls = [config.nodeTlsCertFile, config.nodeTlsKeyFile, config.nodeTlsCaFile];
   if (nodeTls.includes('') && nodeTls.some((file) => file !== ''))
     problems.push(
-      'PARLEY_NODE_TLS_CERT_FILE, PARLEY_NODE_TLS_KEY_FILE and PARLEY_NODE_TLS_CA_FILE are set together or not at all',
+      'PARLEY_NODE_TLS_CERT_FILE, PARLEY_NODE_TLS_KEY_FILE and PARLEY_NODE_TLS_CA_FILE must be set together',
     );
   if ((config.sendHookUrl === '') !== config.sendHookSecret.isEmpty())
-    problems.push(
-      'PARLEY_SEND_HOOK_URL and PARLEY_SEND_HOOK_SECRET are set together or not at all',
-    );
+    problems.push('PARLEY_SEND_HOOK_URL and PARLEY_SEND_HOOK_SECRET must be set together');
   problems.push(...signInProblems(config));
   checkPush(config, problems);
   checkCluster(config, problems);
@@ -299,35 +297,35 @@ function checkPush(config: Config, problems: string[]): void {
   const isUnset = [apnsTopic, apnsCertFile, ...proof].every((part) => part === '');
   if (!isUnset && (apnsTopic === '' || !isProved))
     problems.push(
-      'for notifications on iOS set PARLEY_APNS_TOPIC, and either PARLEY_APNS_KEY_FILE, PARLEY_APNS_KEY_ID and PARLEY_APNS_TEAM_ID, or PARLEY_APNS_CERT_FILE',
+      'iOS notifications require PARLEY_APNS_TOPIC, and either PARLEY_APNS_KEY_FILE, PARLEY_APNS_KEY_ID and PARLEY_APNS_TEAM_ID, or PARLEY_APNS_CERT_FILE',
     );
 }
 
 function checkCluster(config: Config, problems: string[]): void {
   const { nodeId, clusterNodes, clusterGateways } = config;
-  if (config.roles.length === 0) problems.push('PARLEY_ROLES names no role');
+  if (config.roles.length === 0) problems.push('PARLEY_ROLES must list at least one role');
   if (clusterNodes.length === 0) {
     if (!hasRole(config, 'broker') || !hasRole(config, 'gateway') || clusterGateways.length > 0)
       problems.push(
-        'roles are spread over the nodes of a cluster: name those that hold conversations in PARLEY_CLUSTER_NODES',
+        'separate roles require a cluster: list the nodes that store conversations in PARLEY_CLUSTER_NODES',
       );
     return;
   }
   if (clusterAddresses(config).size < clusterNodes.length + clusterGateways.length)
-    problems.push('PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS name a node twice');
+    problems.push('PARLEY_CLUSTER_NODES and PARLEY_CLUSTER_GATEWAYS list a node twice');
   const isGatewayAlone = addressesIn(clusterGateways).has(nodeId);
   if (hasRole(config, 'broker') && isGatewayAlone)
     problems.push(
-      `PARLEY_CLUSTER_GATEWAYS says that node ${nodeId} holds no conversations: set PARLEY_ROLES=gateway, or name it in PARLEY_CLUSTER_NODES`,
+      `PARLEY_CLUSTER_GATEWAYS lists node ${nodeId} as gateway-only: set PARLEY_ROLES=gateway, or list it in PARLEY_CLUSTER_NODES`,
     );
   else if (hasRole(config, 'broker') && !brokerNodes(config).includes(nodeId))
-    problems.push(`PARLEY_CLUSTER_NODES does not name node ${nodeId}, which this one is`);
+    problems.push(`PARLEY_CLUSTER_NODES does not list this node (node ${nodeId})`);
   if (!hasRole(config, 'broker') && !isGatewayAlone)
     problems.push(
-      `PARLEY_ROLES says that node ${nodeId} holds no conversations: name it in PARLEY_CLUSTER_GATEWAYS, and not in PARLEY_CLUSTER_NODES`,
+      `PARLEY_ROLES does not give node ${nodeId} the broker role: list it in PARLEY_CLUSTER_GATEWAYS instead of PARLEY_CLUSTER_NODES`,
     );
   if (config.postgresUrl.isEmpty() && config.roles.some((role) => role !== 'broker'))
-    problems.push('nodes of a cluster share their accounts: set PARLEY_POSTGRES_URL');
+    problems.push('cluster nodes need a shared accounts database: set PARLEY_POSTGRES_URL');
 }
 
 export function hasRole({ roles }: Pick<Config, 'roles'>, role: Role): boolean {
@@ -374,7 +372,6 @@ function idleVariables(withFile: ConfigSources['env'], env: ConfigSources['env']
     .filter((name) => !name.startsWith('PARLEY_') && !Object.hasOwn(env, name))
     .sort()
     .map(
-      (name) =>
-        `${name} has no effect in the file beside the data directory: set it in the server's environment`,
+      (name) => `${name} has no effect in the settings file: set it in the server's environment`,
     );
 }

@@ -60,6 +60,6 @@ describe('settings next to the data directory', () => {
   });
 
   it('reject a value that the file cannot represent instead of altering it', () => {
-    assert.throws(() => settingsText({ PARLEY_REGION: `'"` }), /PARLEY_REGION has quotes/);
+    assert.throws(() => settingsText({ PARLEY_REGION: `'"` }), /PARLEY_REGION contains quotes/);
   });
 });

@@ -46,5 +46,8 @@ export function settingsText(settings: Readonly<Record<string, string>>): string
 function quoted(name: string, value: string): string {
   const mark = [`'`, `"`].find((one) => !value.includes(one));
   if (mark !== undefined && !/[\r\n]/.test(value)) return `${mark}${value}${mark}`;
-  throw new ParleyError('BAD_FIELD', `${name} has quotes or breaks that no file of settings holds`);
+  throw new ParleyError(
+    'BAD_FIELD',
+    `${name} contains quotes or line breaks that cannot be stored in a settings file`,
+  );
 }

@@ -10,14 +10,14 @@ export function signInProblems(config: Config): readonly string[] {
   const problems: string[] = [];
   const hasProvider = config.oidcIssuer !== '';
   if (hasProvider !== (config.oidcClientId !== ''))
-    problems.push('PARLEY_OIDC_ISSUER and PARLEY_OIDC_CLIENT_ID are set together or not at all');
+    problems.push('PARLEY_OIDC_ISSUER and PARLEY_OIDC_CLIENT_ID must be set together');
   if (config.passwords === 'off' && !hasProvider)
     problems.push(
-      'with PARLEY_PASSWORDS=off nobody could sign in: set PARLEY_OIDC_ISSUER to the provider where people do',
+      'with PARLEY_PASSWORDS=off no one could sign in: set PARLEY_OIDC_ISSUER to your identity provider',
     );
   if (config.oidcLink === 'username' && config.passwords === 'on' && config.signup === 'open')
     problems.push(
-      'with PARLEY_OIDC_LINK=username and PARLEY_SIGNUP=open anybody could make the account that somebody of the provider gets later, and keep its password: set PARLEY_PASSWORDS=off, or PARLEY_SIGNUP to invite or closed',
+      'with PARLEY_OIDC_LINK=username and PARLEY_SIGNUP=open, anyone could register an account that is later linked to an SSO user, and keep its password: set PARLEY_PASSWORDS=off, or PARLEY_SIGNUP to invite or closed',
     );
   const trustsClaims =
     config.oidcTrustedEmailDomains.length > 0 || config.oidcUsernameDomain !== '';
@@ -27,7 +27,7 @@ export function signInProblems(config: Config): readonly string[] {
     );
   if (config.oidcChatGroups.length > 0 && config.oidcGroupsClaim === '')
     problems.push(
-      'PARLEY_OIDC_CHAT_GROUPS would remove everybody while no groups are read: set PARLEY_OIDC_GROUPS_CLAIM',
+      'PARLEY_OIDC_CHAT_GROUPS would remove all members, because no groups claim is read: set PARLEY_OIDC_GROUPS_CLAIM',
     );
   if (config.oidcChatGroups.length > CHAT_GROUPS_MAX)
     problems.push(`PARLEY_OIDC_CHAT_GROUPS has more than ${CHAT_GROUPS_MAX} pairs`);
@@ -37,6 +37,8 @@ export function signInProblems(config: Config): readonly string[] {
   if (sendsMails && config.publicUrl === '')
     problems.push('PARLEY_SMTP_URL needs the address for links in emails: set PARLEY_PUBLIC_URL');
   if (config.signupDomains.length > 0 && !sendsMails && config.passwords === 'on')
-    problems.push('PARLEY_SIGNUP_DOMAINS wants to send codes: set PARLEY_SMTP_URL');
+    problems.push(
+      'PARLEY_SIGNUP_DOMAINS needs email to send verification codes: set PARLEY_SMTP_URL',
+    );
   return problems;
 }

@@ -117,10 +117,10 @@ describe('adding and removing nodes', () => {
     const { asked, around } = members();
     const { code } = await add(asked, '10.0.0.4:8082');
     around.clusterNodes = [...NODES, '4=10.0.0.9:8082'];
-    await assert.rejects(welcomeOf(asked, code), /the number is taken: 4=10\.0\.0\.9:8082/);
-    await assert.rejects(add(asked, '10.0.0.5:8082'), /node 2 has another list/);
+    await assert.rejects(welcomeOf(asked, code), /the node ID is taken: 4=10\.0\.0\.9:8082/);
+    await assert.rejects(add(asked, '10.0.0.5:8082'), /node 2 has a different node list/);
     around.clusterNodes = NODES;
-    await assert.rejects(add(asked, '10.0.0.5:8082'), /node 4 \(10\.0\.0\.4:8082\) joined/);
+    await assert.rejects(add(asked, '10.0.0.5:8082'), /node 4 \(10\.0\.0\.4:8082\) has joined/);
     assert.equal((await add(asked, '10.0.0.4:8082')).node, 4);
   });
 
@@ -140,34 +140,34 @@ describe('adding and removing nodes', () => {
     assert.equal(settings['PARLEY_CLUSTER_NODES'], NODES.join(','));
     await assert.rejects(
       async () => asked.addNode({ address: '10.0.0.2:8082', gateway: true }),
-      /node 2 holds conversations/,
+      /node 2 stores conversations/,
     );
   });
 
   it('rejects an invalid address, another node’s address, and a standalone server', async () => {
     const { asked } = members();
-    await assert.rejects(add(asked, '10.0.0.4'), /is not host:port/);
-    await assert.rejects(add(asked, '10.0.0.2:8082'), /node 2 runs at 10\.0\.0\.2:8082 already/);
+    await assert.rejects(add(asked, '10.0.0.4'), /is not a host:port/);
+    await assert.rejects(add(asked, '10.0.0.2:8082'), /node 2 already uses 10\.0\.0\.2:8082/);
     const alone = members({ clusterNodes: [] }).asked;
-    await assert.rejects(add(alone, '10.0.0.4:8082'), /this server is alone/);
+    await assert.rejects(add(alone, '10.0.0.4:8082'), /this is a standalone server/);
   });
 
   it('allows removing a node once it is drained and every shard has a majority without it', async () => {
     const { asked, around } = members();
     const remove = async (node: number): ReturnType<Members['removeNode']> =>
       asked.removeNode({ node });
-    await assert.rejects(remove(3), /still works: first parley node drain 3/);
+    await assert.rejects(remove(3), /still active: run parley node drain 3/);
     around.drained = true;
     around.leader = 3;
-    await assert.rejects(remove(3), /shard 0 is led by node 3 still/);
+    await assert.rejects(remove(3), /shard 0 is still led by node 3/);
     around.leader = 0;
-    await assert.rejects(remove(3), /shard 0 is led by nobody/);
+    await assert.rejects(remove(3), /shard 0 currently has no leader/);
     around.leader = 1;
     around.well = false;
     await assert.rejects(remove(3), /shard 0 would have 1 of 3 replicas without node 3/);
     around.well = true;
     const list = { name: 'PARLEY_CLUSTER_NODES', value: NODES.slice(0, 2).join(',') };
     assert.deepEqual(await remove(3), { list });
-    await assert.rejects(remove(9), /there is no node 9/);
+    await assert.rejects(remove(9), /node 9 does not exist/);
   });
 });

@@ -60,7 +60,9 @@ export class Members implements MemberHandlers {
     const node = known === undefined ? this.#freeNumber(address) : freed(known);
     const gateway = asked || config.clusterGateways.includes(`${node}=${address}`);
     if (asked && config.clusterNodes.includes(`${node}=${address}`))
-      throw refused(`node ${node} holds conversations, as PARLEY_CLUSTER_NODES says`);
+      throw refused(
+        `node ${node} stores conversations, because it is listed in PARLEY_CLUSTER_NODES`,
+      );
     const added: NewNode = { node, address, roles: gateway ? ['gateway'] : rolesOfBrokers(nodes) };
     const settings = settingsFor(config, added);
     const secret = random.bytes(SECRET_BYTES);
@@ -83,7 +85,7 @@ export class Members implements MemberHandlers {
     const { nodes, shards } = await this.#parts.cluster({});
     const state = nodes.find((one) => one.node === node)?.state;
     if (state?.drained === false)
-      throw refused(`node ${node} still works: first parley node drain ${node}`);
+      throw refused(`node ${node} is still active: run parley node drain ${node} first`);
     for (let number = 0; number < this.#parts.shards; number++) {
       const shard = shards.find((one) => one.shard === number);
       const why = needOf(shard, node);
@@ -93,7 +95,7 @@ export class Members implements MemberHandlers {
     const list: List = config.clusterNodes.some(isNamed) ? 'clusterNodes' : 'clusterGateways';
     const left = config[list].filter((entry) => !isNamed(entry));
     if (list === 'clusterNodes' && left.length === 0)
-      throw refused(`node ${node} is the only one that holds conversations`);
+      throw refused(`node ${node} is the only node that stores conversations`);
     return { list: { name: envNameOf(list), value: left.join(',') } };
   };
 
@@ -109,7 +111,7 @@ export class Members implements MemberHandlers {
       .find((entry) => entry.startsWith(`${node}=`) && entry !== `${node}=${address}`);
     if (other !== undefined)
       throw refused(
-        `the number is taken: ${other} is in the cluster by now. Make a new code with parley node add`,
+        `the node ID is taken: ${other} has since joined the cluster. Create a new code with parley node add`,
       );
     return sealed;
   }
@@ -120,8 +122,8 @@ export class Members implements MemberHandlers {
     if (address !== undefined) return address;
     throw refused(
       addresses.size === 0
-        ? 'this server is alone: give it PARLEY_CLUSTER_NODES and PARLEY_POSTGRES_URL first (docs/operate/clustering.md)'
-        : `there is no node ${node}: the lists name ${[...addresses.keys()].join(', ')}`,
+        ? 'this is a standalone server: set PARLEY_CLUSTER_NODES and PARLEY_POSTGRES_URL first (docs/operate/clustering.md)'
+        : `node ${node} does not exist: the node lists contain ${[...addresses.keys()].join(', ')}`,
     );
   }
 
@@ -131,7 +133,7 @@ export class Members implements MemberHandlers {
     const other = nodes.find(({ state }) => state !== undefined && listsOf(state) !== own);
     if (other !== undefined)
       throw refused(
-        `node ${other.node} has another list of nodes than this one: finish the last change first (parley doctor)`,
+        `node ${other.node} has a different node list: finish the previous change first (parley doctor)`,
       );
   }
 
@@ -141,17 +143,17 @@ export class Members implements MemberHandlers {
     const { joined } = this.#code;
     if (joined !== undefined && !addresses.has(joined.node) && joined.address !== address)
       throw refused(
-        `node ${joined.node} (${joined.address}) joined, and this node does not name it yet: give it the new list and restart it first`,
+        `node ${joined.node} (${joined.address}) has joined, but this node does not list it yet: update this node's list and restart it first`,
       );
     const highest = Math.max(...addresses.keys());
     const free = Array.from({ length: NODE_MAX }, (_, i) => i + 1).filter(
       (number) => !addresses.has(number),
     );
     const node = free.find((number) => number > highest) ?? free[0];
-    if (node === undefined) throw refused(`a cluster has at most ${NODE_MAX} nodes`);
+    if (node === undefined) throw refused(`a cluster can have at most ${NODE_MAX} nodes`);
     if (!CLUSTER_NODE.test(`${node}=${address}`))
       throw refused(
-        `${address} is not host:port, by which the other nodes reach it, such as 10.0.0.${node}:8082`,
+        `${address} is not a host:port address that the other nodes can connect to, such as 10.0.0.${node}:8082`,
       );
     return node;
   }
@@ -160,19 +162,19 @@ export class Members implements MemberHandlers {
 /** If a machine was lost or never set up, the next machine at its address reuses its number. */
 function freed({ node, address, state }: Node): number {
   if (state === undefined) return node;
-  throw refused(`node ${node} runs at ${address} already`);
+  throw refused(`node ${node} already uses ${address}`);
 }
 
 /** Returns the reason that the shard still needs the node, or undefined if it does not. */
 function needOf(shard: Plain<pb.ClusterShard> | undefined, node: number): string | undefined {
   const { leader = 0, followers = [] } = shard ?? {};
-  if (leader === 0) return 'is led by nobody at the moment: see parley doctor';
-  if (leader === node) return `is led by node ${node} still: try again in a moment`;
+  if (leader === 0) return 'currently has no leader: run parley doctor';
+  if (leader === node) return `is still led by node ${node}: try again in a moment`;
   const left = 1 + followers.filter((one) => one.node !== node && one.well).length;
   const members = 1 + followers.length;
   return 2 * left > members
     ? undefined
-    : `would have ${left} of ${members} replicas without node ${node}, which is no majority: see parley doctor`;
+    : `would have ${left} of ${members} replicas without node ${node}, which is not a majority: run parley doctor`;
 }
 
 function listsOf(of: Readonly<Record<List, readonly string[]>>): string {

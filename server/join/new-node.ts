@@ -42,7 +42,7 @@ export async function joinCluster(
 function isThere(file: string): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    `${file} is there already and is not replaced: a node was set up here. Name another place with --data-dir, or move away what is not needed`,
+    `${file} already exists and was not overwritten: a node has been set up here. Specify another directory with --data-dir, or move the old files aside`,
   );
 }
 

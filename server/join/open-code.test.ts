@@ -20,13 +20,13 @@ describe('an open join code', () => {
     assert.equal(joined(), undefined);
     assert.deepEqual(code.redeem('proof'), { ...PLACE, sealed: SEALED });
     assert.equal(joined(), 4);
-    assert.throws(() => code.redeem('proof'), /was used already/);
+    assert.throws(() => code.redeem('proof'), /has already been used/);
   });
 
   it('expires after ten minutes', () => {
     const code = opened();
     nowMs += CODE_MS - 1;
-    assert.throws(() => code.redeem('other'), /does not know the code/);
+    assert.throws(() => code.redeem('other'), /does not recognize the code/);
     nowMs++;
     assert.throws(() => code.redeem('proof'), /has expired/);
   });
@@ -34,14 +34,14 @@ describe('an open join code', () => {
   it('invalidates the previous code', () => {
     const code = opened();
     code.open(PLACE, 'newer', SEALED);
-    assert.throws(() => code.redeem('proof'), /does not know the code/);
+    assert.throws(() => code.redeem('proof'), /does not recognize the code/);
     assert.deepEqual(code.redeem('newer').sealed, SEALED);
   });
 
   it('still works after many invalid proofs', () => {
     const code = opened();
     for (let i = 0; i < 100; i++)
-      assert.throws(() => code.redeem(`guess ${i}`), /does not know the code/);
+      assert.throws(() => code.redeem(`guess ${i}`), /does not recognize the code/);
     assert.deepEqual(code.redeem('proof').sealed, SEALED);
   });
 });

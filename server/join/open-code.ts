@@ -20,7 +20,7 @@ interface Offer extends Place {
 }
 
 export const CODE_MS = 600_000;
-const ANEW = 'make a new one with parley node add';
+const ANEW = 'create a new one with parley node add';
 
 export class OpenCode {
   readonly #nowMs: () => number;
@@ -49,9 +49,9 @@ export class OpenCode {
   redeem(proof: string): Place & { readonly sealed: Uint8Array } {
     const offer = this.#offer;
     if (offer === undefined || !timingSafeEqual(offer.proof, hashOf(proof)))
-      throw refused(`that node does not know the code, or not any more: ${ANEW}`);
+      throw refused(`that node does not recognize the code: ${ANEW}`);
     const { node, address, sealed, untilMs } = offer;
-    if (sealed === undefined) throw refused(`the code was used already: ${ANEW}`);
+    if (sealed === undefined) throw refused(`the code has already been used: ${ANEW}`);
     if (this.#nowMs() >= untilMs) throw refused(`the code has expired: ${ANEW}`);
     offer.sealed = undefined;
     return { node, address, sealed };

@@ -35,7 +35,7 @@ export function settingsFor(
   if (servesPeople && config.postgresUrl.isEmpty())
     throw new ParleyError(
       'BAD_FIELD',
-      'this node knows no accounts, which the new one needs: ask a node that serves people (parley node list)',
+      'this node has no access to the accounts database, which the new node needs: use a gateway node (parley node list)',
     );
   const entry = `${node}=${address}`;
   const withIt = (list: readonly string[]): readonly string[] =>

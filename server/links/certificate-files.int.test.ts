@@ -28,7 +28,7 @@ describe('files written by parley ca', () => {
   it('create the authority once and issue node certificates repeatedly', async () => {
     const key = await createAuthority(at('ours'), REAL_CLOCK);
     assert.equal(statSync(key).mode & 0o777, 0o600);
-    await assert.rejects(createAuthority(at('ours'), REAL_CLOCK), /is there already/);
+    await assert.rejects(createAuthority(at('ours'), REAL_CLOCK), /already exists/);
     await issueBy('ours', 'node-1');
     const first = pemsIn('node-1');
     assert.equal(faultOf(first), undefined);

@@ -16,7 +16,7 @@ import { ANY_NODE, ownFault } from './node-trust.ts';
 export async function createAuthority(folder: string, clock: Clock): Promise<string> {
   const keyFile = join(folder, 'ca-key.pem');
   if (existsSync(keyFile))
-    throw new ParleyError('BAD_FIELD', `${keyFile} is there already, and nodes may trust it`);
+    throw new ParleyError('BAD_FIELD', `${keyFile} already exists, and nodes may trust it`);
   const { certificate, key } = await newAuthority(clock);
   mkdirSync(folder, { recursive: true });
   writeWhole(join(folder, 'ca.pem'), `${certificate.toString('pem')}\n`);
@@ -30,7 +30,12 @@ export async function authorityAt(folder: string): Promise<Authority> {
     return await authorityIn({ cert: read('ca.pem'), key: read('ca-key.pem') });
   } catch (cause) {
     const why = messageOf(cause);
-    throw new ParleyError('BAD_FIELD', `${folder} holds no authority: ${why}`, {}, { cause });
+    throw new ParleyError(
+      'BAD_FIELD',
+      `${folder} contains no certificate authority: ${why}`,
+      {},
+      { cause },
+    );
   }
 }
 

@@ -34,7 +34,7 @@ export class CreditWindow {
     this.#underWay += bytes;
     if (this.#underWay >= LINK_WINDOW_BYTES) this.#wasFull = true;
     if (this.#underWay <= LINK_QUEUE_BYTES_MAX) return undefined;
-    return new ParleyError('SLOW_CONSUMER', 'the other side of a link stopped reading');
+    return new ParleyError('SLOW_CONSUMER', 'the peer stopped reading from the link');
   }
 
   /** Returns true if the window was full and is now writable again. */

@@ -78,7 +78,7 @@ export class FramedLink implements RelayLink {
   /** Called when the transport fails or the peer closes it without a close frame. */
   broken(cause: unknown): void {
     this.#ended(
-      new ParleyError('SHARD_UNAVAILABLE', 'the link to another node broke', {}, { cause }),
+      new ParleyError('SHARD_UNAVAILABLE', 'the link to another node was lost', {}, { cause }),
     );
   }
 
@@ -92,7 +92,7 @@ export class FramedLink implements RelayLink {
   #arrived(slab: Slab, bytes: number, events: LinkEvents): void {
     if (this.#isClosed) return;
     if (bytes < CONTROL_BYTES) {
-      this.close(new ParleyError('MALFORMED', 'a frame of a link is too short'));
+      this.close(new ParleyError('MALFORMED', 'a link frame is too short'));
       return;
     }
     if (slab.words[0] === 0) {
@@ -100,7 +100,7 @@ export class FramedLink implements RelayLink {
       return;
     }
     if (!isWholeSlab(slab, bytes)) {
-      this.close(new ParleyError('MALFORMED', 'a frame of a link holds no whole records'));
+      this.close(new ParleyError('MALFORMED', 'a link frame contains an incomplete record'));
       return;
     }
     slab.used = bytes;
@@ -124,7 +124,7 @@ export class FramedLink implements RelayLink {
       this.close(
         new ParleyError(
           'PROTOCOL_UNSUPPORTED',
-          `the other node speaks version ${value} of links, this one ${PROTOCOL_VERSION}`,
+          `the other node uses link protocol version ${value}, but this node uses ${PROTOCOL_VERSION}`,
         ),
       );
     }
@@ -142,12 +142,7 @@ function reasonIn(detail: Uint8Array): ParleyError {
   try {
     return decodeError(detail);
   } catch (cause) {
-    return new ParleyError(
-      'MALFORMED',
-      'the other node gave no reason that can be read',
-      {},
-      { cause },
-    );
+    return new ParleyError('MALFORMED', 'the other node sent an unreadable error', {}, { cause });
   }
 }
 

@@ -24,7 +24,7 @@ describe('a join request from a new machine', () => {
         asked.push(proof);
         return proof === proofOf(secret)
           ? Promise.resolve(Buffer.from('sealed'))
-          : Promise.reject(new ParleyError('BAD_FIELD', 'the code was used already'));
+          : Promise.reject(new ParleyError('BAD_FIELD', 'the code has already been used'));
       }),
     );
     server.listen(0, '127.0.0.1');
@@ -37,13 +37,16 @@ describe('a join request from a new machine', () => {
   it('returns the result for a valid code proof, or the reason for the rejection', async () => {
     assert.equal(Buffer.from(await askToJoin(code, nowMs)).toString(), 'sealed');
     const other = { ...code, secret: new Uint8Array(16) };
-    await assert.rejects(askToJoin(other, nowMs), { message: 'the code was used already' });
+    await assert.rejects(askToJoin(other, nowMs), { message: 'the code has already been used' });
   });
 
   it('sends nothing to a node with a different certificate authority', async () => {
     asked.length = 0;
     const other = { ...code, authority: new Uint8Array(16) };
-    await assert.rejects(askToJoin(other, nowMs), /is not to be trusted: the authority/);
+    await assert.rejects(
+      askToJoin(other, nowMs),
+      /is not trusted: its certificate was not issued by the CA/,
+    );
     assert.deepEqual(asked, []);
   });
 
@@ -55,7 +58,7 @@ describe('a join request from a new machine', () => {
     await once(closed, 'close');
     await assert.rejects(askToJoin({ ...code, address }, nowMs), {
       reason: 'BACKEND_UNAVAILABLE',
-      message: new RegExp(`the node at ${address} cannot be asked .*ECONNREFUSED`),
+      message: new RegExp(`cannot reach the node at ${address} .*ECONNREFUSED`),
     });
   });
 });

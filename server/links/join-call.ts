@@ -75,16 +75,16 @@ function exchanged(code: JoinCode, line: string, nowMs: () => number): Promise<s
       fail(error);
       socket.destroy();
     };
-    const late = setTimeout(() => end(unreachable(address, 'it does not answer')), ANSWER_MS);
+    const late = setTimeout(() => end(unreachable(address, 'no response')), ANSWER_MS);
     let said = '';
     socket.on('secureConnect', () => {
       const fault = faultOf(socket.getPeerX509Certificate(), code, nowMs());
       if (fault === undefined) socket.write(line);
-      else end(new ParleyError('BAD_FIELD', `${address} is not to be trusted: ${fault}`));
+      else end(new ParleyError('BAD_FIELD', `${address} is not trusted: ${fault}`));
     });
     socket.setEncoding('utf8').on('data', (text: string) => {
       said += text;
-      if (said.length > ANSWER_CHARS_MAX) end(unreachable(address, 'its answer has no end'));
+      if (said.length > ANSWER_CHARS_MAX) end(unreachable(address, 'its response is too long'));
     });
     socket.on('error', ({ message }) => end(unreachable(address, message)));
     socket.on('close', () => {
@@ -101,7 +101,7 @@ function faultOf(
 ): string | undefined {
   const issuer = certificate?.issuerCertificate;
   if (certificate === undefined || issuer === undefined || !fingerprintOf(issuer).equals(authority))
-    return 'the authority of its certificate is not the one of the cluster that made the code';
+    return 'its certificate was not issued by the CA of the cluster that created the code';
   const pems = { cert: certificate.toString(), ca: issuer.toString(), key: '' };
   return ownFault(pems, hostIn(address), nowMs);
 }
@@ -117,12 +117,12 @@ function answerIn(said: string, address: string): JoinAnswer {
   } catch {
     // A truncated response is reported below.
   }
-  throw unreachable(address, 'it ended the connection without an answer');
+  throw unreachable(address, 'it closed the connection without responding');
 }
 
 function unreachable(address: string, why: string): ParleyError {
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `the node at ${address} cannot be asked (${why}): see that it runs, and that this machine reaches that port`,
+    `cannot reach the node at ${address} (${why}): check that it is running and that this machine can connect to that port`,
   );
 }

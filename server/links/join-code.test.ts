@@ -24,8 +24,8 @@ describe('a join code', () => {
     for (let at = 0; at < text.length; at++) {
       const other = text[at] === 'x' ? 'y' : 'x';
       const mistyped = text.slice(0, at) + other + text.slice(at + 1);
-      assert.throws(() => parseCode(mistyped), /mistyped or not whole/, `letter ${at}`);
-      assert.throws(() => parseCode(text.slice(0, at)), /mistyped or not whole/);
+      assert.throws(() => parseCode(mistyped), /mistyped or incomplete/, `letter ${at}`);
+      assert.throws(() => parseCode(text.slice(0, at)), /mistyped or incomplete/);
     }
   });
 

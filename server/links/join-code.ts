@@ -42,12 +42,12 @@ export function parseCode(text: string): JoinCode {
   if (!isWhole)
     throw new ParleyError(
       'BAD_FIELD',
-      'the code is mistyped or not whole: copy all of what parley node add printed',
+      'the code is mistyped or incomplete: copy the entire code that parley node add printed',
     );
   if (head[0] !== VERSION)
     throw new ParleyError(
       'PROTOCOL_UNSUPPORTED',
-      'the code was made by a node of another version: install the same here',
+      'the code was created by a different version of Parley: install the same version here',
     );
   return {
     secret: head.subarray(1, AUTHORITY_AT),

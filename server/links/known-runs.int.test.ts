@@ -48,7 +48,7 @@ describe('tracking the starts of other nodes', () => {
     known.belong('ours');
     assert.equal(known.refusal(2, start(old)), undefined);
     assert.equal(known.refusal(2, start(empty)), undefined);
-    assert.match(known.refusal(2, start(old)) ?? '', /another data directory since/);
+    assert.match(known.refusal(2, start(old)) ?? '', /a different data directory/);
     assert.equal(known.refusal(3, start(old)), undefined);
   });
 

@@ -102,10 +102,10 @@ export class KnownRuns {
   refusal(node: number, run: Run): string | undefined {
     const open = this.#open.get(node);
     if (open !== undefined && open.name !== run.name)
-      return 'another process is connected as this node: its data directory was copied, or two nodes have one number';
+      return 'another process is connected as this node: its data directory was copied, or two nodes have the same ID';
     const known = this.#known.get(node);
     if (known?.former.includes(run.data) === true)
-      return 'this node has had another data directory since';
+      return 'this node has since run with a different data directory';
     if (known?.data !== run.data) {
       const former = known === undefined ? [] : [...known.former, known.data].slice(-FORMER_MAX);
       this.#remember(node, run, former);
@@ -113,7 +113,7 @@ export class KnownRuns {
     }
     const nameThen = [run.name, ...run.earlier][run.start - known.start] ?? known.name;
     if (run.start < known.start || nameThen !== known.name)
-      return 'its data directory is an older backup, or a copy: it may lack what it has acknowledged';
+      return 'its data directory is an older backup or a copy, and may be missing acknowledged writes';
     if (run.start > known.start) this.#remember(node, run, known.former);
     return undefined;
   }

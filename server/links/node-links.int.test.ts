@@ -141,9 +141,9 @@ describe('links between nodes', () => {
       of.ask(to, method, Buffer.from(request)).then((answer) => Buffer.from(answer).toString());
     assert.equal(await ask(node, 1, 'x'), 'GetNode of 1');
     await assert.rejects(ask(node, 1, ''), { reason: 'BAD_FIELD', message: 'nothing was asked' });
-    await assert.rejects(ask(node, 2, 'x'), { message: `nobody answers at ${ADDRESSES.get(2)}` });
+    await assert.rejects(ask(node, 2, 'x'), { message: `no response from ${ADDRESSES.get(2)}` });
     const foreign = await linksOf(2, { secret: 2, clusterId: 'ours' });
-    await assert.rejects(ask(foreign, 1, 'x'), { message: /it has another key file/ });
+    await assert.rejects(ask(foreign, 1, 'x'), { message: /it has a different key file/ });
   });
 
   it('send the cluster’s identity to a new node', async () => {
@@ -240,7 +240,7 @@ describe('links between nodes with certificates from the operator’s own author
     const refused: readonly (readonly [Pems, RegExp])[] = [
       [await issue(authority, at(-10), 5), /its certificate has expired/],
       [await issue(authority, at(40)), /its certificate is not valid yet/],
-      [{ ...foreign, ca }, /a certificate of an authority that is not known here/],
+      [{ ...foreign, ca }, /a certificate from an unknown CA/],
       [{ ...(await certificateFor('billing.example', authority)), ca }, /names neither/],
     ];
     for (const [certificates, why] of refused) {

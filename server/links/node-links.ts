@@ -177,7 +177,7 @@ export class NodeLinks {
         fail(
           new ParleyError(
             'BACKEND_UNAVAILABLE',
-            `port ${port}, by which PARLEY_CLUSTER_NODES names this node, cannot be listened on: ${error.message}`,
+            `cannot listen on port ${port}, this node's port in PARLEY_CLUSTER_NODES: ${error.message}`,
           ),
         ),
       );
@@ -261,7 +261,7 @@ export class NodeLinks {
     const line = `${who}: ${why}`;
     if (this.#strangers.size >= STRANGERS_MAX || this.#strangers.has(line)) return;
     this.#strangers.add(line);
-    this.#options.log.warn('a certificate was refused', { of: who, why });
+    this.#options.log.warn('a certificate was rejected', { of: who, why });
   }
 
   /** Sets the cluster that this node belongs to. Other nodes cannot open a Link until this is called. */
@@ -309,7 +309,7 @@ export class NodeLinks {
     const { addresses, node, run } = this.#options;
     const address = addresses.get(to);
     if (address === undefined)
-      throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES names no node ${to}`);
+      throw new ParleyError('SHARD_UNAVAILABLE', `PARLEY_CLUSTER_NODES does not list node ${to}`);
     const greeting = { cluster: this.#clusterId, node: String(node), lane, ...runAsGreeting(run) };
     const socket = connect({
       ...this.#certificates,
@@ -337,7 +337,7 @@ export class NodeLinks {
     const { node = '', lane = '' } = greeting;
     const from = Number(node);
     const isKnown = isLane(lane) && Number.isInteger(from);
-    const refusal = isKnown ? this.#refusal(from, greeting) : 'it is of another version';
+    const refusal = isKnown ? this.#refusal(from, greeting) : 'it runs a different version';
     if (refusal === undefined && isLane(lane)) {
       this.refusals.delete(from);
       this.#keep(link, socket);
@@ -357,8 +357,8 @@ export class NodeLinks {
     if (cluster !== this.#clusterId) {
       const [id] = this.#clusterId.split('.');
       return cluster.split('.')[0] === id
-        ? 'its data are from before the cluster was recovered'
-        : 'its data belong to another cluster';
+        ? 'its data is from before the cluster was recovered'
+        : 'its data belongs to another cluster';
     }
     const said = runIn(greeting);
     if (this.#runs.isRemoved(from, said)) return REMOVED;
@@ -371,12 +371,12 @@ export class NodeLinks {
     if (why === REMOVED ? this.#removed.has(from) : this.refusals.get(from) === why) return;
     if (why === REMOVED) this.#removed.add(from);
     else this.refusals.set(from, why);
-    this.#options.log.warn('a node was refused', { from, why });
+    this.#options.log.warn('a node was rejected', { from, why });
   }
 }
 
 function refusalOf(why: string): ParleyError {
-  return new ParleyError('SHARD_UNAVAILABLE', `that node refuses this one: ${why}`);
+  return new ParleyError('SHARD_UNAVAILABLE', `that node rejected this node: ${why}`);
 }
 
 function isLane(text: string): text is NodeLane {
@@ -384,8 +384,8 @@ function isLane(text: string): text is NodeLane {
 }
 
 function silenceOf(error: ServiceError | null, address: string): string {
-  if (isUnknownMethod(error)) return 'it is of a version that cannot be asked';
-  return distrustIn(error?.details ?? '') ?? `nobody answers at ${address}`;
+  if (isUnknownMethod(error)) return 'its version does not support admin requests';
+  return distrustIn(error?.details ?? '') ?? `no response from ${address}`;
 }
 
 function introductionIn(bytes: Buffer): Introduction | undefined {

@@ -32,8 +32,8 @@ describe('a node’s configured certificate', () => {
   it('is rejected if other nodes would reject it', async () => {
     const other = await issue(await newAuthority(clock), clock);
     const { ca } = good;
-    assert.match(faultOf({ ...other, ca }) ?? '', /no authority of PARLEY_NODE_TLS_CA_FILE/);
-    assert.match(faultOf({ ...good, ca: 'nothing' }) ?? '', /CA_FILE holds no certificate/);
+    assert.match(faultOf({ ...other, ca }) ?? '', /not signed by a CA in PARLEY_NODE_TLS_CA_FILE/);
+    assert.match(faultOf({ ...good, ca: 'nothing' }) ?? '', /CA_FILE contains no certificate/);
     assert.match(faultOf(good, NOW_MS + 31 * DAY_MS) ?? '', /expired/);
     assert.match(faultOf(good, NOW_MS - 31 * DAY_MS) ?? '', /not valid yet/);
     const elsewhere = { ...(await certificateFor('10.0.0.2', authority)), ca };
@@ -46,7 +46,7 @@ describe('a node’s configured certificate', () => {
     const between = await certificateFor('Between', authority, 'authority');
     const own = await issue(await authorityIn(between), clock);
     assert.equal(faultOf({ ...own, cert: own.cert + between.cert, ca: good.ca }), undefined);
-    assert.match(faultOf({ ...own, ca: good.ca }) ?? '', /no authority/);
+    assert.match(faultOf({ ...own, ca: good.ca }) ?? '', /not signed by a CA/);
   });
 
   it('can come from an authority that was written to files', async () => {

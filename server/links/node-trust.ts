@@ -10,10 +10,10 @@ import type { Pems } from '../../gateways/http/tls-certificate.ts';
 /** A certificate name that identifies a node regardless of its address. */
 export const ANY_NODE = 'parley-node';
 
-const NAMELESS = `its certificate names neither the node’s host of PARLEY_CLUSTER_NODES nor ${ANY_NODE}`;
-const FOREIGN = 'it has another key file, or a certificate of an authority that is not known here';
+const NAMELESS = `its certificate names neither the node’s host in PARLEY_CLUSTER_NODES nor ${ANY_NODE}`;
+const FOREIGN = 'it has a different key file, or a certificate from an unknown CA';
 const NO_PURPOSE =
-  'its certificate is not for both ends of a connection (extendedKeyUsage serverAuth and clientAuth)';
+  'its certificate does not allow both server and client authentication (extendedKeyUsage serverAuth and clientAuth)';
 /** Patterns for OpenSSL error codes and messages. */
 const FAULTS: readonly (readonly [said: RegExp, why: string])[] = [
   [/names neither/, NAMELESS],
@@ -50,10 +50,10 @@ export function namelessness(
 /** Returns why other nodes with the same CAs would reject the node at this host, or undefined if they would accept it. */
 export function ownFault({ cert, ca }: Pems, host: string, nowMs: number): string | undefined {
   const authorities = certificatesIn(ca);
-  if (authorities.length === 0) return 'PARLEY_NODE_TLS_CA_FILE holds no certificate';
+  if (authorities.length === 0) return 'PARLEY_NODE_TLS_CA_FILE contains no certificate';
   const chain = certificatesIn(cert);
   const [own] = chain;
-  if (own === undefined) return 'it holds no certificate';
+  if (own === undefined) return 'it contains no certificate';
   for (let one: X509Certificate | undefined = own; one !== undefined; ) {
     const signed: X509Certificate = one;
     if (signed.validToDate.getTime() < nowMs) return 'the certificate has expired';
@@ -61,7 +61,7 @@ export function ownFault({ cert, ca }: Pems, host: string, nowMs: number): strin
     if (authorities.some((authority) => isSignedBy(signed, authority))) break;
     chain.splice(chain.indexOf(signed), 1);
     one = chain.find((next) => isSignedBy(signed, next));
-    if (one === undefined) return 'no authority of PARLEY_NODE_TLS_CA_FILE signed it';
+    if (one === undefined) return 'it is not signed by a CA in PARLEY_NODE_TLS_CA_FILE';
   }
   // A certificate without the extension is valid for all purposes.
   const uses = own.keyUsage as readonly string[] | undefined;

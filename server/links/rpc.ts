@@ -42,7 +42,7 @@ async function answer(
     const target = targets.find((one) => request.method in one);
     const method: unknown = target && Reflect.get(target, request.method);
     if (typeof method !== 'function')
-      throw new ParleyError('PROTOCOL_UNSUPPORTED', `no method ${request.method}`);
+      throw new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${request.method}`);
     const result: unknown = await Reflect.apply(method, target, request.args);
     return { id: request.id, result };
   } catch (error) {
@@ -93,7 +93,7 @@ export function callsTo<T extends object>(port: MessagePort, options: CallOption
   const invoke = (method: string, args: readonly unknown[]): Promise<unknown> => {
     if (pending.size >= PENDING_MAX)
       return Promise.reject(
-        new ParleyError('OVERLOADED', 'too many calls are under way', {}, { retryAfterMs: 1000 }),
+        new ParleyError('OVERLOADED', 'too many calls are in flight', {}, { retryAfterMs: 1000 }),
       );
     const id = next++;
     return new Promise((done, fail) => {

@@ -151,7 +151,7 @@ class TlsCarrier implements FrameCarrier {
     // Nothing is read until a listener is attached.
     if (this.#arrived !== undefined && performance.now() - this.#heardMs > SILENT_MS_MAX) {
       this.#socket.destroy();
-      this.#broken(new ParleyError('PING_TIMEOUT', 'the other node is silent'));
+      this.#broken(new ParleyError('PING_TIMEOUT', 'the other node is not responding'));
     } else this.write(PING);
   }
 

@@ -57,12 +57,12 @@ describe('settings of a running node', () => {
     const values = ['group-members-max=1', 'features-off=sms'];
     assert.throws(
       () => newSettings().planned([...names, ...values], []),
-      /SINGUP: there is no such setting\n.*HTTP_PORT takes a restart.*\n.*signup: write it as.*\n.*MEMBERS_MAX: "1" is not.*\n.*FEATURES_OFF: "sms" is not/,
+      /SINGUP: unknown setting\n.*HTTP_PORT requires a restart.*\n.*signup: expected NAME=value.*\n.*MEMBERS_MAX: "1" is not.*\n.*FEATURES_OFF: "sms" is not/,
     );
-    assert.throws(() => newSettings().planned([], []), /no setting is named/);
+    assert.throws(() => newSettings().planned([], []), /no setting was specified/);
     assert.throws(() => newSettings().planned(['history-ms=30'], []), /would delete nearly all/);
     const presence = ['features-off=edit,presence'];
-    assert.throws(() => newSettings().planned(presence, []), /presence takes a restart/);
+    assert.throws(() => newSettings().planned(presence, []), /presence requires a restart/);
   });
 });
 

@@ -69,7 +69,7 @@ export class LiveSettings {
       const more = new Map([...texts, [name, value] as const]);
       const [cause] = this.#problemsOf(more);
       if (cause === undefined) texts = more;
-      else this.#parts.log.warn('a setting is left out that this version cannot use', { cause });
+      else this.#parts.log.warn('ignoring a setting that this version cannot use', { cause });
     }
     this.#now = changedConfig(this.#parts.config, texts).config;
   }
@@ -99,7 +99,7 @@ export class LiveSettings {
       ? problems
       : [
           ...problems,
-          'PARLEY_FEATURES_OFF: presence takes a restart: set PARLEY_PRESENCE where the server is started',
+          "PARLEY_FEATURES_OFF: changing presence requires a restart: set PARLEY_PRESENCE in the server's environment",
         ];
   }
 }
@@ -113,7 +113,7 @@ function hastyIn(changes: Changes): readonly string[] {
     .filter(([name, value]) => DELETING.has(name) && Number(value) > 0 && Number(value) < HOUR)
     .map(
       ([name, value]) =>
-        `${envNameOf(name)}: ${value} ms would delete nearly all messages: give an hour (${HOUR}) or more`,
+        `${envNameOf(name)}: ${value} ms would delete nearly all messages: specify at least one hour (${HOUR})`,
     );
 }
 
@@ -161,18 +161,18 @@ function changesIn(
   const changes = new Map<Name, string | undefined>();
   const take = (typed: string, value: string | undefined): void => {
     const name = nameOf(typed);
-    if (name === undefined) problems.push(`${typed}: there is no such setting`);
+    if (name === undefined) problems.push(`${typed}: unknown setting`);
     else if (!isLive(name))
-      problems.push(`${envNameOf(name)} takes a restart: set it where the server is started`);
-    else if (changes.has(name)) problems.push(`${envNameOf(name)} is named twice`);
+      problems.push(`${envNameOf(name)} requires a restart: set it in the server's environment`);
+    else if (changes.has(name)) problems.push(`${envNameOf(name)} is specified twice`);
     else changes.set(name, value);
   };
   for (const text of set) {
     const at = text.indexOf('=');
     if (at > 0) take(text.slice(0, at), text.slice(at + 1).trim());
-    else problems.push(`${text}: write it as PARLEY_SIGNUP=invite`);
+    else problems.push(`${text}: expected NAME=value, such as PARLEY_SIGNUP=invite`);
   }
   for (const text of unset) take(text, undefined);
-  if (changes.size === 0 && problems.length === 0) problems.push('no setting is named');
+  if (changes.size === 0 && problems.length === 0) problems.push('no setting was specified');
   return { changes, problems };
 }

@@ -98,7 +98,7 @@ export class SettingsWatch {
       const { reason, message, retryAfterMs } = toParleyError(thrown);
       // The accounts service already logs when its database is unavailable.
       if (reason !== 'BACKEND_UNAVAILABLE' || retryAfterMs === undefined)
-        log.warn('settings could not be looked up: those of before hold', {
+        log.warn('could not load settings; keeping the previous values', {
           reason,
           cause: message,
         });

@@ -94,7 +94,7 @@ export class FrontDoor {
           target.state = answer.statusCode === 200 ? 'serves' : notServing;
         });
     });
-    asked.on('timeout', () => asked.destroy(new Error('no answer in time')));
+    asked.on('timeout', () => asked.destroy(new Error('timed out')));
     asked.on('error', () => {
       target.state = 'away';
       if (performance.now() - target.answeredMs < SILENCE_MS_MAX) return;

@@ -87,7 +87,7 @@ export class NodeProcess {
     if (this.#isStopping) return;
     const waitMs = Math.min(RESTART_MS * 2 ** this.#failures++, RESTART_MS_MAX);
     const { id, say } = this.#options;
-    say(`node ${id} ended ${how}; it is started again in ${waitMs / 1000} s`);
+    say(`node ${id} ended ${how}; restarting it in ${waitMs / 1000} s`);
     this.#restart = setTimeout(() => this.start(), waitMs);
   }
 }

@@ -42,7 +42,7 @@ export async function startTelemetry(
     spanProcessors: [new sdk.BatchSpanProcessor({ exporter: new OTLPTraceExporter() })],
   });
   trace.setGlobalTracerProvider(provider);
-  log.info('spans are sent by OTLP', { thread });
+  log.info('exporting spans over OTLP', { thread });
   return async () => {
     const late = new Promise<void>((done) => setTimeout(done, FLUSH_MS).unref());
     // An unavailable receiver must not delay shutdown.
@@ -80,7 +80,7 @@ function complaints(log: Logger): Parameters<typeof diag.setLogger>[0] {
     const cause = [message, ...more].join(' ').slice(0, 500);
     if (cause === last) return;
     last = cause;
-    log.warn('spans cannot be sent', { cause });
+    log.warn('cannot export spans', { cause });
   };
   const nothing = (): void => undefined;
   return { error: say, warn: say, info: nothing, debug: nothing, verbose: nothing };

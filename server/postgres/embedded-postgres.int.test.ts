@@ -255,7 +255,7 @@ describe('embedded PostgreSQL', function () {
     const isBack = (): boolean => postgres.pid !== pid && postgres.pid !== undefined;
     await waitFor(isBack);
     assert.deepEqual(await query(connection, 'select 1 as one'), [{ one: 1 }]);
-    assert.match(troubles[0]?.message ?? '', /started again/);
+    assert.match(troubles[0]?.message ?? '', /restarting it/);
   });
 
   it('starts even if the pid in its pid file now belongs to another process', async () => {
@@ -287,7 +287,7 @@ describe('embedded PostgreSQL', function () {
     await query(first.connection, 'create table acknowledged as select 1 as n');
     const other = asSeenElsewhere(dataDir);
     const refusal = await failure(start(dataDir, { othersWaitMs: 200 }));
-    assert.match(refusal.message, /another container runs a PostgreSQL on .*start again/);
+    assert.match(refusal.message, /another container is running PostgreSQL on .*start again/);
     other.undo();
     await query(first.connection, 'insert into acknowledged values (2)');
     assert.ok(isAlive(first.postgres.pid ?? 0));
@@ -319,7 +319,7 @@ describe('embedded PostgreSQL', function () {
     Reflect.deleteProperty(performance, 'now');
     const other = createServer().listen(join(clusterDir, '.s.PGSQL.5432'));
     writeFileSync(pidFile, `${NOBODY}\n/elsewhere\n1\n5432\n.\n\n\nstarting\n`);
-    assert.match((await starting).message, /another container runs a PostgreSQL/);
+    assert.match((await starting).message, /another container is running PostgreSQL/);
     other.close();
     await once(other, 'close');
   });

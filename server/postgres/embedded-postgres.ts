@@ -170,7 +170,7 @@ export class EmbeddedPostgres {
     if (!(await stopPostmaster(found.pid, STOP_DEADLINE_MS)))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `PostgreSQL (process ${found.pid}) still runs on ${this.#clusterDir} and does not stop: end it with kill -9 ${found.pid}, then start again`,
+        `PostgreSQL (process ${found.pid}) is still running on ${this.#clusterDir} and does not stop: run kill -9 ${found.pid}, then start again`,
       );
   }
 
@@ -213,7 +213,7 @@ export class EmbeddedPostgres {
     if (!(await untilNobodyListens(this.#clusterDir, waitMs)))
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `another container runs a PostgreSQL on ${this.#clusterDir}: stop the server or the operator's command there that uses it, then start again; if that was killed, its PostgreSQL ends by itself within a minute or two`,
+        `another container is running PostgreSQL on ${this.#clusterDir}: stop the server or admin command that uses it, then start again; if that process was killed, its PostgreSQL stops automatically within two minutes`,
       );
   }
 
@@ -232,7 +232,7 @@ export class EmbeddedPostgres {
     let failure: Error | undefined;
     child.on('error', (cause) => (failure = cannotRun(program, cause)));
     child.on('exit', () => {
-      failure ??= new ParleyError('BACKEND_UNAVAILABLE', 'PostgreSQL ended');
+      failure ??= new ParleyError('BACKEND_UNAVAILABLE', 'PostgreSQL exited');
       this.#check();
     });
     child.unref();
@@ -285,7 +285,7 @@ export class EmbeddedPostgres {
 
   async #revive(): Promise<void> {
     this.#options.onTrouble?.(
-      new ParleyError('BACKEND_UNAVAILABLE', 'PostgreSQL ended by itself and is started again'),
+      new ParleyError('BACKEND_UNAVAILABLE', 'PostgreSQL exited unexpectedly; restarting it'),
     );
     for (let waitMs = 100; !this.#isStopping; waitMs = Math.min(2 * waitMs, REVIVE_WAIT_MAX_MS)) {
       try {
@@ -358,7 +358,7 @@ async function ensureDatabase(connection: PostgresConnection): Promise<void> {
   } catch (cause) {
     throw explain(
       `error: ${cause instanceof Error ? cause.message : ''}`,
-      'PostgreSQL runs but cannot be used',
+      'PostgreSQL is running but cannot be used',
     );
   } finally {
     await client.end().catch(() => undefined);
@@ -382,7 +382,7 @@ function refusalOf(clusterDir: string, cause: unknown): ParleyError {
   const advice =
     code === 'ENOSPC' || code === 'EDQUOT'
       ? 'the disk is full: free some space and start again'
-      : 'check the owner and the kind of the file system of the data directory (it must allow changing owners when the server runs as root), or set PARLEY_POSTGRES_URL';
+      : 'check the owner and file system type of the data directory (it must support changing owners if the server runs as root), or set PARLEY_POSTGRES_URL';
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
     `PostgreSQL cannot use ${clusterDir} (${code}): ${advice}`,
@@ -421,7 +421,7 @@ function readPassword(dataDir: string): Secret {
   }
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `${path} holds no password: restore it from a backup of the data directory`,
+    `${path} contains no password: restore it from a backup of the data directory`,
   );
 }
 

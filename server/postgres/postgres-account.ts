@@ -25,7 +25,7 @@ export function accountFor(owner: number | undefined): RunAs | undefined {
     if (owner !== undefined && self !== undefined && owner !== self)
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        `the PostgreSQL files in the data directory belong to user id ${owner}, not to this one (${self}): start the server as that user or as root, or change their owner`,
+        `the PostgreSQL files in the data directory belong to user ID ${owner}, not to the current user (${self}): start the server as that user or as root, or change their owner`,
       );
     return undefined;
   }
@@ -36,7 +36,7 @@ export function chooseAccount(accounts: readonly RunAs[], owner: number | undefi
   const candidates = accounts.filter((account) => account.uid !== 0);
   if (owner !== undefined && owner !== 0) {
     const known = candidates.find((account) => account.uid === owner);
-    return known ?? { name: `user id ${owner}`, uid: owner, gid: owner };
+    return known ?? { name: `user ID ${owner}`, uid: owner, gid: owner };
   }
   for (const name of PREFERRED) {
     const found = candidates.find((account) => account.name === name);
@@ -46,7 +46,7 @@ export function chooseAccount(accounts: readonly RunAs[], owner: number | undefi
   if (any !== undefined) return any;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    'PostgreSQL does not run as root and /etc/passwd has no other account: add one (adduser --system postgres), or set PARLEY_POSTGRES_URL',
+    'PostgreSQL cannot run as root, and /etc/passwd has no other account: add one (adduser --system postgres), or set PARLEY_POSTGRES_URL',
   );
 }
 

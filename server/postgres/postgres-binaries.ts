@@ -34,7 +34,7 @@ const SHARED_PLACES = ['/var/lib', '/opt', '/tmp'];
 /** Files needed only by programs that link against PostgreSQL. They make up a third of the package. */
 const DEAD_WEIGHT = /(\.a|\.la)$|^(pkgconfig|libecpg.*|doc|man)$/;
 
-const ADVICE = 'set PARLEY_POSTGRES_URL to a PostgreSQL server of your own';
+const ADVICE = 'set PARLEY_POSTGRES_URL to your own PostgreSQL server';
 
 /** Returns the installed package's directory, which contains bin, lib and share. */
 export function installedBinaries(platform = `${process.platform}-${process.arch}`): string {
@@ -75,7 +75,7 @@ export function runnableBinaries(
   }
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `PostgreSQL does not run as root, and its account ${runAs.name} cannot reach ${installed}; no copy could be placed in ${SHARED_PLACES.join(', ')}: move the installation below a directory that everybody may enter, run as a plain user, or ${ADVICE}`,
+    `PostgreSQL cannot run as root, and its account ${runAs.name} cannot access ${installed}; copying it to ${SHARED_PLACES.join(', ')} also failed: move the installation to a directory that all users can access, run as a non-root user, or ${ADVICE}`,
   );
 }
 
@@ -135,7 +135,8 @@ function copyInto(copy: string, installed: string): string {
   rmSync(filling, { recursive: true, force: true });
   try {
     copyTree(installed, filling);
-    if (!linksComplete(filling)) throw new ParleyError('BACKEND_UNAVAILABLE', 'no links here');
+    if (!linksComplete(filling))
+      throw new ParleyError('BACKEND_UNAVAILABLE', 'cannot create symbolic links');
     renameSync(filling, copy);
   } catch (thrown) {
     // Another process won the race.
@@ -152,7 +153,7 @@ function ownCopy(copy: string): string {
   const { uid, mode } = lstatSync(copy);
   const isOurs =
     lstatSync(copy).isDirectory() && uid === process.getuid?.() && (mode & 0o022) === 0;
-  if (!isOurs) throw new ParleyError('BACKEND_UNAVAILABLE', `${copy} is not ours`);
+  if (!isOurs) throw new ParleyError('BACKEND_UNAVAILABLE', `${copy} is not private to this user`);
   return copy;
 }
 

@@ -131,7 +131,7 @@ export async function makeCluster(making: ClusterMaking): Promise<void> {
   if (existsSync(clusterDir))
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `${clusterDir} exists but is not a PostgreSQL cluster (PG_VERSION is missing): ${ADVICE}; if it holds nothing of worth, remove it`,
+      `${clusterDir} exists but is not a PostgreSQL cluster (PG_VERSION is missing): ${ADVICE}; if it contains nothing that you need, remove it`,
     );
   // Use a unique name, because an initdb left over from a killed server may still be writing to the previous directory.
   removeUnfinished(clusterDir);
@@ -181,7 +181,7 @@ async function runInitdb(making: ClusterMaking, filling: string): Promise<void> 
   ).finally(() => closeSync(password));
   if (status === 0) return;
   rmSync(filling, { recursive: true, force: true });
-  throw explain(output, 'PostgreSQL could not make its cluster');
+  throw explain(output, 'PostgreSQL could not initialize its cluster');
 }
 
 /**
@@ -204,7 +204,7 @@ function checkVersion(clusterDir: string): void {
   if (found !== POSTGRES_MAJOR)
     throw new ParleyError(
       'BACKEND_UNAVAILABLE',
-      `${clusterDir} was written by PostgreSQL ${found}, the binaries here are ${POSTGRES_MAJOR}: install the version of Parley that wrote it, dump and restore, or set PARLEY_POSTGRES_URL`,
+      `${clusterDir} was written by PostgreSQL ${found}, but the installed version is ${POSTGRES_MAJOR}: install the version of Parley that wrote it, dump and restore, or set PARLEY_POSTGRES_URL`,
     );
 }
 
@@ -214,10 +214,11 @@ export function cannotRun(program: string, cause: Error): ParleyError {
   let why = cause.message;
   if (code === 'ENOENT' && existsSync(program))
     why = 'the system lacks the C library that it was built for (glibc; Alpine has musl)';
-  if (code === 'EACCES') why = 'its account may not run it (mode bits, noexec or an access list)';
+  if (code === 'EACCES')
+    why = 'its account is not allowed to execute it (mode bits, noexec or an ACL)';
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `${program} cannot be started: ${why}; set PARLEY_POSTGRES_URL to a PostgreSQL server of your own`,
+    `${program} cannot be started: ${why}; set PARLEY_POSTGRES_URL to your own PostgreSQL server`,
     {},
     { cause },
   );
@@ -235,7 +236,7 @@ const MEANINGS: readonly (readonly [RegExp, string])[] = [
   [/Read-only file system/, 'the data directory is on a read-only file system'],
   [
     /could not look up effective user ID/,
-    'its user id has no entry in /etc/passwd: run the server as a user that exists',
+    'its user ID has no entry in /etc/passwd: run the server as an existing user',
   ],
   [
     /database files are incompatible with server|incompatible with this (?:version|server)/,
@@ -248,9 +249,12 @@ const MEANINGS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /could not find the database system|could not open file "[^"]*pg_control"/,
-    `files of it are missing: ${ADVICE}`,
+    `some of its files are missing: ${ADVICE}`,
   ],
-  [/Permission denied/, 'its account may not use the data directory: check the owner of its files'],
+  [
+    /Permission denied/,
+    'its account cannot access the data directory: check the owner of its files',
+  ],
   [
     /could not locate a valid checkpoint record|could not locate required checkpoint|invalid (?:primary )?checkpoint|incorrect checksum in control file|could not open file "global\/pg_control"|is not a (?:valid )?database cluster|invalid (?:data|page) |PANIC:/,
     `its files are damaged: ${ADVICE}`,
@@ -266,6 +270,6 @@ export function explain(output: string, what: string): ParleyError {
   const said = (lines.length > 0 ? lines : output.trim().split('\n')).slice(-3).join(' | ').trim();
   return new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `${what}${meaning === undefined ? '' : `: ${meaning}`}${said === '' ? '' : ` (it said: ${said})`}`,
+    `${what}${meaning === undefined ? '' : `: ${meaning}`}${said === '' ? '' : ` (PostgreSQL reported: ${said})`}`,
   );
 }

@@ -84,15 +84,12 @@ describe('PostgreSQL’s binaries and account', () => {
       ],
       ['FATAL:  lock file "postmaster.pid" already exists', /another PostgreSQL/],
       ['PANIC:  could not locate a valid checkpoint record', /damaged.*backup/],
-      [
-        'could not open file "/x/global/pg_control": No such file',
-        /files of it are missing.*backup/,
-      ],
+      ['could not open file "/x/global/pg_control": No such file', /its files are missing.*backup/],
       ['FATAL:  database files are incompatible with server', /another version, or .*backup/],
       ['error: invalid page in block 0 of relation "base/5/1259"', /damaged.*backup/],
       ['FATAL:  could not resize shared memory segment: x', /memory/],
       ['initdb: error: could not look up effective user ID 7', /passwd/],
-      ['FATAL:  data directory "/x" has invalid permissions', /it said: FATAL/],
+      ['FATAL:  data directory "/x" has invalid permissions', /PostgreSQL reported: FATAL/],
     ];
     for (const [said, meaning] of cases) assert.match(explain(said, 'It failed').message, meaning);
     const musl = Object.assign(new Error('spawn'), { code: 'ENOENT' });

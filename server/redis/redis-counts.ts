@@ -79,7 +79,8 @@ export class RedisCounts implements SharedCounts, Metered {
           return this.#lost(failure);
         }
         this.#connection = connection;
-        if (this.#wasAway) this.#options.log.info('Redis is back: nodes limit rates together');
+        if (this.#wasAway)
+          this.#options.log.info('Redis is available again: rate limits are cluster-wide');
         this.#wasAway = false;
       },
       (error: unknown) => this.#lost(error),
@@ -127,7 +128,7 @@ export class RedisCounts implements SharedCounts, Metered {
     }
     const totals: SharedTotal[] = Array.from({ length: counts.length });
     const connection = this.#connection;
-    if (connection === undefined) throw new TypeError('there is no connection');
+    if (connection === undefined) throw new TypeError('not connected');
     await Promise.all(
       [...groups.values()].map(async ({ places, ...given }) => {
         const told = (await connection.eval(ADD, given)) as readonly number[];
@@ -145,7 +146,7 @@ export class RedisCounts implements SharedCounts, Metered {
     this.#connection = undefined;
     connection?.destroy();
     if (!this.#wasAway)
-      this.#options.log.warn('Redis cannot be used: each node limits rates by itself', {
+      this.#options.log.warn('Redis is unavailable: rate limits apply per node', {
         ...diagnoseRedisError(error),
       });
     this.#wasAway = true;

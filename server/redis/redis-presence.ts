@@ -58,7 +58,7 @@ export class RedisPresence implements SharedPresence {
 
   /** Logs only once, because the Redis user may only have permission to access the counters. */
   #failed(cause: string): void {
-    if (!this.#hasFailed) this.#log.warn('Redis takes no presence', { cause });
+    if (!this.#hasFailed) this.#log.warn('cannot publish presence to Redis', { cause });
     this.#hasFailed = true;
   }
 }

@@ -31,7 +31,7 @@ export class KeptCluster {
     } catch (cause) {
       throw new ParleyError(
         'CORRUPT_ENTRY',
-        `${files.label}/${NAME} was sealed with another key file, or is damaged: put the key file of its cluster back, or point PARLEY_KEY_FILE at it. A new cluster needs media storage of its own`,
+        `${files.label}/${NAME} was encrypted with a different key file, or is damaged: restore the key file of its cluster, or set PARLEY_KEY_FILE to its path. A new cluster needs its own media storage`,
         {},
         { cause },
       );
@@ -52,7 +52,7 @@ export class KeptCluster {
     } else if (identityIn(kept) !== identityIn(own))
       throw new ParleyError(
         'BAD_FIELD',
-        `${files.label} holds the snapshots of another cluster, or of this one before it was restored or recovered: give this one media storage of its own, or remove that folder if the other is gone for good`,
+        `${files.label} contains the snapshots of another cluster, or of this cluster before it was restored or recovered: use separate media storage, or remove that folder if the other cluster is permanently gone`,
       );
   }
 

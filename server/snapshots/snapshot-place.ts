@@ -95,6 +95,6 @@ class LateFiles implements SnapshotFiles {
 function noPlace(): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    'logs on an engine need a place for snapshots that all nodes reach: set PARLEY_MEDIA_S3_URL, or PARLEY_MEDIA_DIR to a directory that all of them see',
+    'a log engine requires snapshot storage that all nodes can access: set PARLEY_MEDIA_S3_URL, or set PARLEY_MEDIA_DIR to a shared directory',
   );
 }

@@ -66,19 +66,19 @@ export function openCluster(parts: ClusterParts): Cluster {
   if (existsSync(join(parts.dataDir, RECOVERING_FILE)))
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `a recovery of ${parts.dataDir} began and did not end; run "parley recover" again as before`,
+      `a recovery of ${parts.dataDir} was interrupted; run "parley recover" again with the same options`,
     );
   if (existsSync(path)) return read(path, parts.wrap);
   if (!parts.isNew)
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `${path} is missing from a data directory that was used; restore it from a backup`,
+      `${path} is missing from an initialized data directory; restore it from a backup`,
     );
   // Not validated with the other settings, because the value is ignored if data already exists.
   if (SLOT_COUNT % parts.shards !== 0)
     throw new ParleyError(
       'BAD_FIELD',
-      `PARLEY_SHARDS must be a power of two, such as 16, and is ${parts.shards}`,
+      `PARLEY_SHARDS must be a power of two, such as 16, but is ${parts.shards}`,
     );
   const now = parts.clock.nowMs();
   const cluster = {
@@ -148,7 +148,7 @@ function read(path: string, wrap: SecretWrap): Cluster {
   if (Number(version) > VERSION || Number(level) > FEATURE_LEVEL_MAX)
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `${path} was written by a newer version of Parley, whose data this one cannot read; start that version again, or restore a backup from before the upgrade`,
+      `${path} was written by a newer version of Parley, and this version cannot read it; start the newer version again, or restore a backup from before the upgrade`,
     );
   if (
     typeof level !== 'number' ||
@@ -177,7 +177,7 @@ function unwrapped(path: string, sealed: string, wrap: SecretWrap): Uint8Array {
   } catch (cause) {
     throw new ParleyError(
       'CORRUPT_ENTRY',
-      `the key file is not the one that this data directory was encrypted with (${path} was sealed by another); put the right one back, or point PARLEY_KEY_FILE at it`,
+      `the key file does not match this data directory (${path} was encrypted with a different key); restore the correct key file, or set PARLEY_KEY_FILE to its path`,
       {},
       { cause },
     );

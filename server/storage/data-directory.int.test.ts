@@ -135,7 +135,7 @@ describe('the data directory', () => {
     const lock = join(path, 'lock');
     const other = '{"pid":1,"startedAt":"1","pidNamespace":"pid:[1]"}';
     writeFileSync(lock, other);
-    assert.throws(() => takeDataDirectory(path), /process 1 of another container.*remove .*lock/);
+    assert.throws(() => takeDataDirectory(path), /process 1 in another container.*remove .*lock/);
     assert.equal(readFileSync(lock, 'utf8'), other);
     // Simulate a rejection by the stronger lock: nothing was replaced, so there is nothing to restore.
     const refused = takeDataDirectory(path, { unseenOwner: 'left' });
@@ -191,7 +191,7 @@ describe('the data directory', () => {
     writeFileSync(file, '');
     assert.throws(
       () => takeDataDirectory(join(file, 'data')),
-      /cannot be made \(ENOTDIR\).*PARLEY_DATA_DIR/,
+      /cannot be created \(ENOTDIR\).*PARLEY_DATA_DIR/,
     );
   });
 

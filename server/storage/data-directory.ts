@@ -71,9 +71,11 @@ export function takeDataDirectory(
     mkdirSync(path, { recursive: true, mode: 0o700 });
   } catch (error) {
     const why =
-      codeOf(error) === 'EEXIST' ? 'a file has that name' : (codeOf(error) ?? String(error));
+      codeOf(error) === 'EEXIST'
+        ? 'a file with that name exists'
+        : (codeOf(error) ?? String(error));
     throw refused(
-      `the data directory ${path} cannot be made (${why}); choose another with PARLEY_DATA_DIR`,
+      `the data directory ${path} cannot be created (${why}); choose another with PARLEY_DATA_DIR`,
       error,
     );
   }
@@ -114,7 +116,7 @@ function lockFor(claim: Claim): void {
     writeFileSync(mine, JSON.stringify(me));
   } catch (error) {
     throw refused(
-      `the data directory ${path} cannot be written to (${codeOf(error) ?? String(error)}); check its owner and the free space`,
+      `the data directory ${path} is not writable (${codeOf(error) ?? String(error)}); check its owner and the free disk space`,
       error,
     );
   }
@@ -148,7 +150,7 @@ function link(mine: string, claim: Claim): void {
     if (judged !== undefined) remove(path, judged, me);
   }
   throw refused(
-    `the data directory ${path} is being taken by another process; start one server at a time`,
+    `the data directory ${path} is being locked by another process; start one server at a time`,
   );
 }
 
@@ -201,13 +203,13 @@ function isUnseen(owner: Owner, me: Owner): boolean {
 
 function elsewhere(path: string, owner: Owner): ParleyError {
   return refused(
-    `the data directory ${path} was taken by process ${owner.pid} of another container, which cannot be seen from here; run this where that server runs, or, if it is surely gone, start a server here or remove ${join(path, LOCK)}`,
+    `the data directory ${path} is locked by process ${owner.pid} in another container, which is not visible from here; run this command in that container or, if you are sure that it has stopped, start a server here or remove ${join(path, LOCK)}`,
   );
 }
 
 function inUse(path: string, owner: Owner): ParleyError {
   return refused(
-    `the data directory ${path} is in use by process ${owner.pid}; stop that server, or give this one another PARLEY_DATA_DIR`,
+    `the data directory ${path} is in use by process ${owner.pid}; stop that server, or use a different PARLEY_DATA_DIR`,
   );
 }
 

@@ -51,7 +51,7 @@ export function secretWrap(
 function notOurs(cause?: unknown): ParleyError {
   return new ParleyError(
     'CORRUPT_ENTRY',
-    'a wrapped key is damaged or of another key file',
+    'a wrapped key is damaged or belongs to a different key file',
     {},
     { cause },
   );

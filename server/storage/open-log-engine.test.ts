@@ -35,7 +35,7 @@ describe('a log engine URL', () => {
       assert.equal(isLogUrl(url), false, url);
       const thrown: unknown = await openLogEngine(url).catch((error: unknown) => error);
       assert.ok(thrown instanceof ParleyError && thrown.reason === 'BAD_FIELD', url);
-      assert.match(thrown.message, /neither postgres:/);
+      assert.match(thrown.message, /must be postgres:/);
       assert.doesNotMatch(inspect(thrown) + shownLogUrl(url), /hunter2/);
     }
   });
@@ -46,8 +46,7 @@ describe('a log engine URL', () => {
     for (const url of ['postgres://one/chat?sslrootcert=/no/ca.pem', 'kafkas://one?ca=/no/ca.pem'])
       await assert.rejects(openLogEngine(url), {
         reason: 'BAD_FIELD',
-        message:
-          /^\/no\/ca.pem, which \w+ in the address of the logs names, cannot be read \(ENOENT\)$/,
+        message: /\/no\/ca.pem, .* in the log engine URL.* \(ENOENT\)$/,
       });
   });
 });

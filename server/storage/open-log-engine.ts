@@ -20,7 +20,7 @@ export function isLogUrl(url: string): boolean {
 
 /** Returns the URL without the user, password and options, for logs and display. */
 export function shownLogUrl(url: string): string {
-  if (!isLogUrl(url)) return 'an address that cannot be read';
+  if (!isLogUrl(url)) return 'an invalid URL';
   return url.replace(/\?.*/s, '').replace(/\/\/.*@/s, '//');
 }
 
@@ -36,7 +36,7 @@ async function kafkaDriver(url: string): Promise<LogDriver> {
     return new KafkaDriver({ ...target, security: securityOf(target) });
   } catch (cause) {
     throw misconfigured(
-      `${target.caFile}, which ca in the address of the logs names, cannot be read (${errnoOf(cause)})`,
+      `cannot read ${target.caFile}, the ca file in the log engine URL (${errnoOf(cause)})`,
     );
   }
 }
@@ -45,12 +45,12 @@ async function postgresDriver(url: string): Promise<LogDriver> {
   const target = postgresIn(url);
   if (target === undefined)
     throw misconfigured(
-      'PARLEY_LOG_URL is neither postgres://user:password@host,other/database?schema=name nor kafka://user:password@host,other/prefix; in a password write / ? # @ % as %2F %3F %23 %40 %25',
+      'PARLEY_LOG_URL must be postgres://user:password@host,other/database?schema=name or kafka://user:password@host,other/prefix; in a password, encode / ? # @ % as %2F %3F %23 %40 %25',
     );
   const { clientConfig } = await import('../../services/database/database-target.ts');
   const { PostgresDriver } = await import('../../storage-engine/log-engines/postgres-driver.ts');
   try {
-    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'the address of the logs'));
+    const hosts = target.urls.map((one) => clientConfig({ url: one }, 'the log engine URL'));
     return new PostgresDriver({ hosts, schema: target.schema });
   } catch (cause) {
     throw cause instanceof ParleyError ? misconfigured(cause.message) : cause;

@@ -46,10 +46,10 @@ export function storeFiles(place: StorePlace): StoreFiles {
       if (upgrade === 'hold')
         throw new ParleyError(
           'BAD_FIELD',
-          'this upgrade cannot be held: the state store has to be converted, and the version before does not open it then; copy the data directory as your way back, and start with PARLEY_UPGRADE=finish',
+          'this upgrade cannot be held: the state store must be converted to a format that the previous version cannot open; copy the data directory for rollback, and start with PARLEY_UPGRADE=finish',
         );
       log.warn(
-        'the state store was written by an older version: it is copied, every value is read, then the old files go; an older server will not open it any more',
+        'converting a state store from an older version: it is copied and verified, then the old files are removed; older versions can no longer open it',
         { file: `${directory}/state` },
       );
     },

@@ -42,7 +42,7 @@ describe('the record of used data directory parts', () => {
       if (left !== undefined) make(left);
       assert.throws(
         () => checkUsedParts(dataDir),
-        new RegExp(`${part}\\S* is missing or not whole.*put it back.*backup`),
+        new RegExp(`${part}\\S* is missing or incomplete.*put it back.*backup`),
       );
       recordUsedParts(dataDir);
       assert.throws(() => checkUsedParts(dataDir), /is missing/, 'it stays on record');

@@ -27,7 +27,7 @@ export function checkUsedParts(dataDir: string): void {
     if (!isThere(dataDir, part))
       throw new ParleyError(
         'CORRUPT_ENTRY',
-        `${join(dataDir, part)} is missing or not whole, but this data directory was used with it; mount it or put it back, or restore the whole directory from a backup`,
+        `${join(dataDir, part)} is missing or incomplete, but this data directory depends on it; mount it or put it back, or restore the whole directory from a backup`,
       );
 }
 

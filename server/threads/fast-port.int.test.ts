@@ -55,7 +55,7 @@ describe('the WebSocket port when uWebSockets.js does not load', () => {
   it('is still served if it was configured, so that its address keeps working', async () => {
     const free = await open(0);
     assert.equal(free.port, 0, 'else there is none');
-    assert.match(said.join(), /info: WebSockets are served by ws, on the HTTP port alone/);
+    assert.match(said.join(), /info: WebSockets are served by ws, on the HTTP port only/);
     const port = await freePort();
     assert.equal((await open(port)).port, port);
     assert.match(said.join(), /info: WebSockets are served by ws, on PARLEY_WS_PORT/);

@@ -42,7 +42,7 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
     });
     certificate?.onChange(() => {
       carrier.renew().catch((error: unknown) => {
-        log.error('the port of WebSockets keeps its old certificate: restart the server', {
+        log.error('the WebSocket port is still using its old certificate: restart the server', {
           cause: String(error),
         });
       });
@@ -60,9 +60,9 @@ export async function openFastPort(options: FastPortOptions): Promise<FastPort> 
   // Running without the library is normal, but warn if it is installed, because the operator expects it to be used.
   const level = uws.library === undefined && !uws.isInstalled ? 'info' : 'warn';
   if (port === 0) {
-    const words = 'WebSockets are served by ws, on the HTTP port alone';
+    const words = 'WebSockets are served by ws, on the HTTP port only';
     if (options.webSocketUrl === '') log[level](words, { whyNot });
-    else log.warn(`${words}: PARLEY_WEB_SOCKET_URL must lead there`, { whyNot });
+    else log.warn(`${words}: PARLEY_WEB_SOCKET_URL must point to that port`, { whyNot });
     return { port: 0, stop: () => undefined };
   }
   const edge = new EdgePort({ answer: notFound, webSockets, idleTimeoutMs, tls });

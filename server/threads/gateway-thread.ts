@@ -344,8 +344,10 @@ class GatewayThread implements GatewayCalls {
   /** Returns problems that do not justify redirecting users, because other nodes would have them too. */
   #amiss(): readonly string[] {
     const amiss = [];
-    if (this.#counts?.isUp === false) amiss.push('Redis is away: this node limits rates by itself');
-    if (this.#gateway.stores.isEngineAway) amiss.push('the log engine is away: sends are refused');
+    if (this.#counts?.isUp === false)
+      amiss.push('Redis is unavailable: rate limits apply per node');
+    if (this.#gateway.stores.isEngineAway)
+      amiss.push('the log engine is unavailable: sends are rejected');
     return amiss;
   }
 

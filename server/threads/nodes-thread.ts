@@ -142,7 +142,7 @@ class NodesThread implements NodesCalls {
   ask(node: number, name: string, request: Uint8Array): Promise<Uint8Array> {
     const method = nodeMethod(name);
     if (this.#links === undefined || method === undefined)
-      return Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', `no method ${name}`));
+      return Promise.reject(new ParleyError('PROTOCOL_UNSUPPORTED', `unknown method ${name}`));
     return this.#links.ask(node, method, request);
   }
 

@@ -186,7 +186,7 @@ class StoreThread implements StoreCalls {
       queries: (reads) => queryHandlerOf(reads, this.#log, REAL_CLOCK),
       // New state may arrive while the store is still restarting. In that case the restarts run one after the other.
       restart: () => void (this.#renewing = this.#renewAfter(this.#renewing)),
-      fatal: (error) => this.#fatal('the store cannot go on; the process ends', error),
+      fatal: (error) => this.#fatal('the store cannot continue; exiting', error),
     });
     await store.open();
     this.#opened = store;
@@ -296,7 +296,7 @@ class StoreThread implements StoreCalls {
         if (REAL_CLOCK.monotonicMs() > untilMs)
           throw new ParleyError(
             'BACKEND_UNAVAILABLE',
-            'this node still lacks what other nodes have: make the backup when it has caught up (parley node list)',
+            'this node is behind the other nodes: create the backup when it has caught up (parley node list)',
           );
         await sleep(HOLD_LOOK_MS);
       }
@@ -336,7 +336,7 @@ class StoreThread implements StoreCalls {
       await this.open();
       await this.#recover();
     } catch (error) {
-      this.#fatal('the store cannot start with the state that came', toParleyError(error));
+      this.#fatal('the store cannot start with the transferred state', toParleyError(error));
     }
   }
 

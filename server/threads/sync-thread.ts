@@ -40,10 +40,9 @@ function main(options: SyncThreadOptions): void {
     writer,
     timers: REAL_TIMERS,
     exit: (error) => {
-      log.error(
-        'the log could not be written; the process ends so that nothing unsynced is acknowledged',
-        { cause: String(error) },
-      );
+      log.error('the log could not be written; exiting so that no unsynced write is acknowledged', {
+        cause: String(error),
+      });
       process.exit(EXIT_LOG_FAILED);
     },
   });

@@ -27,7 +27,7 @@ export async function findMessage(
     const conversation = page.find((one) => sameBytes(messageIdRaw(timeMs, sequence, one), raw));
     if (conversation !== undefined) return { conversation, sequence };
   }
-  throw new ParleyError('MESSAGE_UNKNOWN', 'no conversation has a message with this id');
+  throw new ParleyError('MESSAGE_UNKNOWN', 'no message has this ID');
 }
 
 /** Yields the stored conversations first, then those that are not stored yet. */

@@ -64,7 +64,7 @@ export class MessageTrace implements TraceHandlers {
       broker.receipts(conversation, asked),
     ]);
     const [found] = messages;
-    if (found === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'there is no such message');
+    if (found === undefined) throw new ParleyError('MESSAGE_UNKNOWN', 'message not found');
     const shown = firstOf(receipts, sequence, user);
     const [nodes, pushed, live, names] = await Promise.all([
       this.#askNodes(conversation, found),
@@ -120,7 +120,7 @@ export class MessageTrace implements TraceHandlers {
     sequence: number,
   ): Promise<{ readonly to: readonly PushedTo[]; readonly unknown: readonly string[] }> {
     const push = this.#parts.push();
-    if (push === undefined) return { to: [], unknown: ['notifications: this server sends none'] };
+    if (push === undefined) return { to: [], unknown: ['notifications: disabled on this server'] };
     try {
       const { deliveries = [] } = await push.tracePush({
         message: `${conversationId}/${sequence}`,
@@ -155,7 +155,7 @@ function firstOf(
   if (user !== '') {
     const own = receipts.filter(({ userId }) => userId === user);
     if (own.length > 0) return own;
-    throw new ParleyError('USER_UNKNOWN', 'this user was not to get the message');
+    throw new ParleyError('USER_UNKNOWN', 'this user is not a recipient of the message');
   }
   const timeOf = ({ deliveredThrough, deliveredTimeMs }: Plain<Receipt>): number =>
     deliveredThrough < sequence ? Infinity : deliveredTimeMs;

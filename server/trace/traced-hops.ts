@@ -34,7 +34,7 @@ export function hopsOf(
   const unknown: string[] = [];
   for (const { node, answer } of nodes) {
     if (typeof answer === 'string') {
-      unknown.push(`what node ${node} did: ${answer}`);
+      unknown.push(`activity on node ${node}: ${answer}`);
       continue;
     }
     hops.push(...hopsAt(node, answer));
@@ -42,15 +42,15 @@ export function hopsOf(
       slow.push({ ...NOTHING, what, timeMs: endTimeMs, tookMs, node });
     if (answer.sinceTimeMs > timeMs) {
       const since = new Date(answer.sinceTimeMs).toISOString().slice(0, 19).replace('T', ' ');
-      unknown.push(`what node ${node} did: it remembers nothing before ${since} UTC`);
+      unknown.push(`activity on node ${node}: it has no records before ${since} UTC`);
     }
   }
   const writtenMs = writtenTimeMs(message);
-  if (writtenMs === undefined) unknown.push('when it was written: its client does not say');
+  if (writtenMs === undefined)
+    unknown.push('when the message was written: the client does not report it');
   else {
     const tookMs = timeMs - writtenMs;
-    const text =
-      tookMs < AWAY_MS ? '' : 'its device had no connection, or was still uploading a file';
+    const text = tookMs < AWAY_MS ? '' : 'the device was offline, or was still uploading a file';
     hops.push({ ...NOTHING, what: 'written', timeMs: writtenMs, text });
   }
   return { hops: hops.toSorted(byTime), slow: slow.toSorted(byTime), unknown };
@@ -64,7 +64,9 @@ function hopsAt(node: number, { hops }: Plain<FindHopsResponse>): readonly Line[
     }
     if (kind !== 'committed') return [];
     const text =
-      count > 1 ? `the log was asked ${count} times: it had no leader, or was too busy` : '';
+      count > 1
+        ? `the append took ${count} attempts: the shard had no leader, or was overloaded`
+        : '';
     return [
       { ...NOTHING, what: 'accepted', timeMs: timeMs - tookMs, node },
       { ...NOTHING, what: 'stored', timeMs, tookMs, node, text },

@@ -131,7 +131,10 @@ export class MediaHouse {
       .collect()
       .catch((thrown: unknown) => {
         const { reason, message } = toParleyError(thrown);
-        this.#log.warn('files that nothing names were not removed yet', { reason, cause: message });
+        this.#log.warn('removing unreferenced files failed and will be retried', {
+          reason,
+          cause: message,
+        });
       })
       .finally(() => {
         this.#collecting = undefined;

@@ -164,7 +164,7 @@ export class Workers {
       if (started?.push !== undefined) return started.push;
       throw started === undefined
         ? starting()
-        : new ParleyError('FEATURE_DISABLED', 'this server sends no notifications');
+        : new ParleyError('FEATURE_DISABLED', 'this server does not send notifications');
     };
     const topics = (): ServiceTopics => {
       const started = workers()?.topics;
@@ -226,5 +226,5 @@ function starting(): ParleyError {
 }
 
 function noSearch(): ParleyError {
-  return new ParleyError('FEATURE_DISABLED', 'this server has no index of messages');
+  return new ParleyError('FEATURE_DISABLED', 'this server has no search index');
 }

@@ -54,7 +54,7 @@ export class BackupWork {
     if (this.#running !== undefined)
       throw new ParleyError(
         'BACKEND_UNAVAILABLE',
-        'a backup is being made or tested already: try again when that has ended',
+        'a backup or backup test is already in progress: try again when it has finished',
       );
     this.#running = act;
     this.#last = undefined;
@@ -102,7 +102,7 @@ export class BackupWork {
       });
       const said = lines.at(-1);
       if (said !== undefined) return JSON.parse(said) as BackupOutcome;
-      return { is: 'failed', why: 'its process ended before it had done' };
+      return { is: 'failed', why: 'the backup process exited before it finished' };
     } catch (error) {
       return { is: 'failed', why: toParleyError(error).message };
     }

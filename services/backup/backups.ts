@@ -141,7 +141,7 @@ export class Backups implements BackupHandlers {
     if (!this.#isOn)
       throw new ParleyError(
         'BAD_FIELD',
-        'name the place of the backups, or set PARLEY_BACKUP_TO and start the server anew',
+        'specify a backup location, or set PARLEY_BACKUP_TO and restart the server',
       );
     this.#begin(test ? 'test' : 'make', true);
     return {};
@@ -233,20 +233,20 @@ export class Backups implements BackupHandlers {
     if (outcome.is === 'made') {
       const { backup, label: place } = outcome;
       const { bytes, newBytes, files } = backup;
-      log.info('a backup was made', { backup: backup.id, bytes, newBytes, files });
+      log.info('backup created', { backup: backup.id, bytes, newBytes, files });
       this.#known = { ...known, triedMs: begunMs, fault: '', newest: backup, place };
     } else if (outcome.is === 'tested') {
       const { backup, test } = outcome;
       const { fault: cause, conversations, compared } = test;
       const told = { backup: backup.id, conversations, compared };
-      if (cause === '') log.info('the newest backup was restored and is whole', told);
-      else log.error('the newest backup failed its test', { ...told, cause });
+      if (cause === '') log.info('the latest backup passed its restore test', told);
+      else log.error('the latest backup failed its test', { ...told, cause });
       this.#known = { ...known, test };
     } else if (act === 'make') {
-      log.error('no backup could be made', { cause: outcome.why });
+      log.error('backup failed', { cause: outcome.why });
       this.#known = { ...known, triedMs: begunMs, fault: outcome.why };
     } else {
-      log.error('the newest backup could not be tested', { cause: outcome.why });
+      log.error('the latest backup could not be tested', { cause: outcome.why });
       const nothing = { conversations: -1, messages: 0, compared: 0 };
       this.#known = { ...known, test: { ...nothing, timeMs: begunMs, fault: outcome.why } };
     }

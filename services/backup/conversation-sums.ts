@@ -65,13 +65,13 @@ export function differenceOf(
 ): string | undefined {
   // The conversation has since been removed.
   if (live.head === 0) return undefined;
-  if (live.nextTimeMs > 0 && live.nextTimeMs < timeMs) return 'lacks its newest messages';
+  if (live.nextTimeMs > 0 && live.nextTimeMs < timeMs) return 'is missing its latest messages';
   const known = new Map(restored.sequences.map((sequence, i) => [sequence, sumAt(restored, i)]));
   const first = restored.sequences[0] ?? 0;
   const isOther = live.sequences.some(
     (sequence, i) => sequence >= first && known.get(sequence) !== sumAt(live, i),
   );
-  return isOther ? 'has other messages' : undefined;
+  return isOther ? 'has different messages' : undefined;
 }
 
 function sumAt({ sums }: Plain<ConversationSums>, i: number): string {
@@ -82,6 +82,6 @@ export function mustBeFew(conversations: readonly Uint8Array[]): void {
   if (conversations.length > SUMMED_AT_ONCE)
     throw new ParleyError(
       'BAD_FIELD',
-      `at most ${SUMMED_AT_ONCE} conversations are summed at once`,
+      `at most ${SUMMED_AT_ONCE} conversations can be checksummed per request`,
     );
 }

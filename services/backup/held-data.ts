@@ -27,7 +27,7 @@ export async function holdData(node: BackupNode): Promise<HeldData> {
   if (!existsSync(join(dataDir, node.clusterFile)))
     throw new ParleyError(
       'BAD_FIELD',
-      `${dataDir} is not the data directory of a server that has run: name it with --data-dir or PARLEY_DATA_DIR`,
+      `${dataDir} is not an initialized data directory: specify one with --data-dir or PARLEY_DATA_DIR`,
     );
   return node.withAdmin(async (admin) => {
     const { running } = await admin.getStatus({});

@@ -146,7 +146,7 @@ async function storeFile(
       while (done < part.length) {
         const { bytesRead } = await file.read(part, done, part.length - done, at + done);
         // The file is either immutable or its size comes from the log's own headers, so it should never shrink.
-        if (bytesRead === 0) throw new Error(`${from} became shorter while it was copied`);
+        if (bytesRead === 0) throw new Error(`${from} was truncated while it was being copied`);
         done += bytesRead;
       }
       parts.push(await backups.store(part));

@@ -26,7 +26,7 @@ export async function openBackups(
 ): Promise<BackupStore> {
   const text = given === '' ? config.backupTo.reveal() : given;
   if (text === '')
-    throw new ParleyError('BAD_FIELD', 'name the place of the backups, or set PARLEY_BACKUP_TO');
+    throw new ParleyError('BAD_FIELD', 'specify a backup location, or set PARLEY_BACKUP_TO');
   const key = backupKeyOf(config, needsKey);
   const folder = config.clusterNodes.length === 0 ? '' : `node-${config.nodeId}`;
   const place = /^[a-z][a-z0-9+.-]*:\/\//i.test(text) ? text : resolve(text);
@@ -39,7 +39,7 @@ function backupKeyOf({ keyFile }: BackupSettings, isNeeded: boolean): BackupKey 
   if (!existsSync(keyFile))
     throw new ParleyError(
       'BAD_FIELD',
-      `the key file ${keyFile} is missing: put the saved copy of the server's key file there, or name it with PARLEY_KEY_FILE`,
+      `the key file ${keyFile} is missing: restore your saved copy of the server's key file there, or set PARLEY_KEY_FILE to its path`,
     );
   const { secret } = openKeyFile(keyFile, { isDataDirectoryNew: false, random: REAL_RANDOM });
   return new BackupKey(secret, hex(fingerprintOf(secret)));
@@ -56,7 +56,7 @@ export function takeBackupLock(dataDir: string): () => void {
   if (release !== undefined) return release;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    'a backup of this server is being made or tested: wait until that has ended (parley backup list)',
+    'a backup or backup test of this server is in progress: wait until it has finished (parley backup list)',
   );
 }
 

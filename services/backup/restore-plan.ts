@@ -13,7 +13,7 @@ export interface RestorePlan {
 /** If `atMs` is undefined, uses the newest backup. `backups` must be sorted, oldest first. */
 export function planOf(backups: readonly Backup[], atMs: number | undefined): RestorePlan {
   const newest = backups.at(-1);
-  if (newest === undefined) throw new ParleyError('BAD_FIELD', 'there is no backup');
+  if (newest === undefined) throw new ParleyError('BAD_FIELD', 'no backup found');
   if (atMs === undefined) return { base: newest, next: undefined, untilMs: newest.timeMs };
   // Users identify a backup by the timestamp in the list, which has one-second precision.
   const named = backups.findLast(({ timeMs }) => timeMs - (timeMs % 1000) === atMs);
@@ -22,14 +22,14 @@ export function planOf(backups: readonly Backup[], atMs: number | undefined): Re
   if (base === undefined)
     throw new ParleyError(
       'BAD_FIELD',
-      `the oldest backup is of ${moment(backups[0]?.timeMs ?? 0)}, later than that`,
+      `the oldest backup is from ${moment(backups[0]?.timeMs ?? 0)}, which is after the requested time`,
     );
   if (base.timeMs === atMs) return { base, next: undefined, untilMs: atMs };
   const next = backups.find(({ timeMs }) => timeMs >= atMs);
   if (next === undefined)
     throw new ParleyError(
       'BAD_FIELD',
-      `the newest backup is of ${moment(newest.timeMs)}, earlier than that: leave --at out to get it`,
+      `the latest backup is from ${moment(newest.timeMs)}, which is before the requested time: omit --at to restore it`,
     );
   if (next.epoch !== base.epoch) throw broken(base, next);
   return { base, next, untilMs: atMs };
@@ -65,7 +65,7 @@ function segmentOf(path: string): number {
 function broken(base: Backup, next: Backup): ParleyError {
   return new ParleyError(
     'BAD_FIELD',
-    `the log between the backups of ${moment(base.timeMs)} and ${moment(next.timeMs)} was not kept: name one of these two moments`,
+    `the log between the backups from ${moment(base.timeMs)} and ${moment(next.timeMs)} was not retained: specify one of these two times`,
   );
 }
 

@@ -43,7 +43,7 @@ export async function restoreBackup(parts: RestoreParts): Promise<Restored> {
     if (!node.isUnused(readdirSync(dataDir).filter((name) => name !== FOLDER)))
       throw new ParleyError(
         'BAD_FIELD',
-        `${dataDir} is not empty: move it away, or name another directory with --data-dir`,
+        `${dataDir} is not empty: move it aside, or specify another directory with --data-dir`,
       );
     await mustHaveRoom(dataDir, plan);
     const folder = join(dataDir, FOLDER);
@@ -78,18 +78,18 @@ export async function planFor({
   const found = await backups.all();
   if (found.backups.length === 0) {
     const damaged = found.damaged.length > 0 ? `: ${found.damaged.join(', ')} is damaged` : '';
-    throw new ParleyError('BAD_FIELD', `there is no backup in ${backups.label}${damaged}`);
+    throw new ParleyError('BAD_FIELD', `no backup found in ${backups.label}${damaged}`);
   }
   const plan = planOf(found.backups, atMs);
   if (plan.base.format !== 1)
     throw new ParleyError(
       'BAD_FIELD',
-      `the backup was made by Parley ${plan.base.version}: restore it with that version or a newer one`,
+      `the backup was created by Parley ${plan.base.version}: restore it with that version or a newer one`,
     );
   if (plan.base.key !== backups.key.name)
     throw new ParleyError(
       'BAD_FIELD',
-      `the key file ${config.keyFile} is not the one that the backup of ${moment(plan.base.timeMs)} was encrypted with: put the saved copy of the right one there, or point PARLEY_KEY_FILE at it`,
+      `the key file ${config.keyFile} does not match the backup from ${moment(plan.base.timeMs)}: restore your saved copy of the correct key file there, or set PARLEY_KEY_FILE to its path`,
     );
   return plan;
 }
@@ -99,7 +99,7 @@ async function mustHaveRoom(dataDir: string, { base }: RestorePlan): Promise<voi
   if (freeBytes > base.bytes) return;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `the backup takes ${Math.ceil(base.bytes / 1e6)} MB, and ${dataDir} has room for ${Math.floor(freeBytes / 1e6)} MB`,
+    `the backup needs ${Math.ceil(base.bytes / 1e6)} MB, but ${dataDir} has only ${Math.floor(freeBytes / 1e6)} MB free`,
   );
 }
 

@@ -79,7 +79,7 @@ async function mustHaveRoom(config: BackupSettings, { bytes, mediaBytes }: Backu
   if (freeBytes - (bytes - mediaBytes) > kept) return;
   throw new ParleyError(
     'BACKEND_UNAVAILABLE',
-    `the disk has no room for a test, which takes ${Math.ceil((bytes - mediaBytes) / 1e6)} MB for a while`,
+    `not enough disk space for a test, which temporarily needs ${Math.ceil((bytes - mediaBytes) / 1e6)} MB`,
   );
 }
 

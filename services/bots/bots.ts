@@ -97,7 +97,7 @@ export class Bots {
     const database = new Database({ target, poolMax: 1 });
     const positions = new SharedPositions({ database, consumer: 'bots', worker, isHelper, shards });
     const follower: JournalFollower = new JournalFollower({
-      ...{ name: 'telling bots', journal: news, positions },
+      ...{ name: 'bot event delivery', journal: news, positions },
       consumer: (this.#courier = new BotCourier({
         chats: broker.chats((user) => news.conversationsOf(user)),
         post: this.#post,
@@ -138,7 +138,10 @@ export class Bots {
       const { reason, message: cause } = toParleyError(thrown);
       if (reason === 'BAD_FIELD' && !this.#refused.has(url)) {
         this.#refused.add(url);
-        this.#parts.log.warn('a bot is told nothing', { bot: encodeId('usr', user), cause });
+        this.#parts.log.warn('cannot deliver events to a bot', {
+          bot: encodeId('usr', user),
+          cause,
+        });
       }
       return false;
     }

@@ -108,7 +108,7 @@ export class DryRunPort implements ImportPort {
     const addedBytes = this.#files.has(requestId) ? 0 : sizeBytes;
     const usedBytes = (this.#usedBytes.get(ownerUserId) ?? 0) + addedBytes;
     if (usedBytes > mediaUserBytesMax)
-      throw new ParleyError('QUOTA_EXCEEDED', 'the storage quota is used up');
+      throw new ParleyError('QUOTA_EXCEEDED', 'the storage quota is exceeded');
     this.#usedBytes.set(ownerUserId, usedBytes);
     this.#files.add(requestId);
     return { mediaId: encodeId('med', newRawId(1)), partBytes: 0, missing: [] };

@@ -143,7 +143,7 @@ describe('an export', () => {
     assert.match(page, /<summary>Bo &amp; Co<\/summary>/);
     assert.match(page, /<p>&lt;script&gt;alert\(1\)&lt;\/script&gt;<\/p>/);
     assert.match(page, /<img src="files\/med_1\/a%20%22b%22.png"/);
-    assert.match(page, /c: <span lang="en">kept no longer/);
+    assert.match(page, /c: <span lang="en">no longer available/);
     assert.match(page, /203\.0\.113\.7/);
   });
 

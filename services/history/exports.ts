@@ -79,7 +79,7 @@ export class Exports {
     if (this.#running.size >= RUNNING_MAX)
       throw new ParleyError(
         'OVERLOADED',
-        'too many exports are being made',
+        'too many exports are in progress',
         {},
         { retryAfterMs: 10_000 },
       );
@@ -89,7 +89,7 @@ export class Exports {
     const out = new PassThrough({ highWaterMark: CHUNK_BYTES });
     const fail = (thrown: unknown): void => {
       if (!ending.signal.aborted)
-        this.#parts.log.warn('an export broke off', { reason: toParleyError(thrown).reason });
+        this.#parts.log.warn('an export was interrupted', { reason: toParleyError(thrown).reason });
       out.destroy(toParleyError(thrown));
     };
     // Errors are reported to the reader. Without this handler, an error that occurs before there is a reader would
@@ -109,7 +109,7 @@ export class Exports {
   async read(id: string): Promise<Uint8Array> {
     const running = this.#running.get(id);
     if (running === undefined)
-      throw new ParleyError('BAD_FIELD', 'this export has ended: begin it anew', {
+      throw new ParleyError('BAD_FIELD', 'this export has ended: start a new one', {
         field: 'exportId',
       });
     clearTimeout(running.idle);

@@ -97,7 +97,7 @@ export class History implements HistoryHandlers, ExportCalls {
     const one =
       conversationId === '' ? undefined : parseId('cnv', conversationId, 'conversationId');
     if (one !== undefined && (await this.#standing(one)) === undefined)
-      throw new ParleyError('CONVERSATION_UNKNOWN', 'there is no such conversation');
+      throw new ParleyError('CONVERSATION_UNKNOWN', 'conversation not found');
     const conversations = one === undefined ? () => this.#all() : () => [one];
     const wanted = { conversations, people: this.#people(gone), held };
     return { exportId: this.#exports.start(withHeldNames(wanted, heldNames)) };

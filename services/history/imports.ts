@@ -100,7 +100,7 @@ export class Imports implements ImportHandlers {
     const { conversationId } = request;
     for (const field of ['rows', 'joined'] as const)
       if (request[field].length > ROWS_MAX)
-        throw new ParleyError('BAD_FIELD', `${field} has more than ${ROWS_MAX}`, { field });
+        throw new ParleyError('BAD_FIELD', `${field} has more than ${ROWS_MAX} items`, { field });
     const raw = parseId('cnv', conversationId, 'conversationId');
     return this.#afterOthers(raw, () => this.#bring(raw, request));
   };
@@ -311,7 +311,9 @@ function notTaken(): ParleyError {
 function directOf({ members }: Plain<admin.ImportConversationRequest>): Uint8Array {
   const [one, other = one] = members.map(({ userId }) => parseId('usr', userId, 'members'));
   if (one === undefined || other === undefined || members.length > 2)
-    throw new ParleyError('BAD_FIELD', 'a direct has two members', { field: 'members' });
+    throw new ParleyError('BAD_FIELD', 'a direct conversation must have two members', {
+      field: 'members',
+    });
   return directConversationRaw(one, other);
 }
 

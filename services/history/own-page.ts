@@ -97,7 +97,7 @@ ${accountOf(parts)}
       if (told.encrypted === true)
         yield `<p>${say(
           'End-to-end encrypted: only your devices can show it.',
-          'Ende-zu-Ende-verschlüsselt: Nur deine Geräte können das zeigen.',
+          'Ende-zu-Ende-verschlüsselt: Nur deine Geräte können das anzeigen.',
         )}</p>\n`;
       isOpen = true;
       place++;
@@ -112,7 +112,7 @@ function accountOf({ account, nameOf }: PageParts): string {
     [say('Username', 'Benutzername'), safe(user.username)],
     [say('Name', 'Name'), safe(user.displayName)],
     [say('About you', 'Über dich'), safe(user.statusText ?? '')],
-    [say('Signed up', 'Angemeldet seit'), timeOf(user.createTimeMs)],
+    [say('Signed up', 'Registriert am'), timeOf(user.createTimeMs)],
   ];
   const states = new Map([
     ['friend', say('friend', 'befreundet')],
@@ -137,7 +137,7 @@ function accountOf({ account, nameOf }: PageParts): string {
       ]),
     ),
     section(
-      say('Where you are signed in', 'Wo du angemeldet bist'),
+      say('Active sessions', 'Aktive Sitzungen'),
       sessions.map(({ deviceName, createTimeMs, lastSeenTimeMs }) => [
         safe(deviceName),
         timeOf(createTimeMs),
@@ -145,7 +145,7 @@ function accountOf({ account, nameOf }: PageParts): string {
       ]),
     ),
     section(
-      say('What the server noted', 'Was der Server notiert hat'),
+      say('Account activity', 'Kontoaktivität'),
       log.map(({ timeMs, act, outcome, from = '' }) => [
         timeOf(timeMs),
         safe(act),
@@ -182,7 +182,7 @@ function messageOf(told: Told, place: number, { account, nameOf, hasFile }: Page
   const answers =
     replyTo === undefined
       ? ''
-      : ` <small><a href="#c${place}-${safe(replyTo)}">${say('answers this', 'antwortet hierauf')}</a></small>`;
+      : ` <small><a href="#c${place}-${safe(replyTo)}">${say('in reply to this message', 'Antwort auf diese Nachricht')}</a></small>`;
   const reactions = (told.reactions ?? []).map(
     ({ emoji, people }) => `${safe(emoji)} ${safe(people.map(nameOf).join(', '))}`,
   );
@@ -221,7 +221,7 @@ function textWithLinks(text: string, entities: readonly ExportedEntity[]): strin
 function fileOf({ path, name = '', mimeType = '' }: ToldFile, isThere: boolean): string {
   const text = safe(name || path);
   if (!isThere)
-    return `<p><small>${text}: ${say('kept no longer', 'nicht mehr vorhanden')}</small></p>`;
+    return `<p><small>${text}: ${say('no longer available', 'nicht mehr verfügbar')}</small></p>`;
   const url = safe(path.split('/').map(encodeURIComponent).join('/'));
   if (/^image\/(png|jpeg|gif|webp|avif)$/.test(mimeType))
     return `<a href="${url}"><img src="${url}" alt="${text}" loading="lazy"></a>`;

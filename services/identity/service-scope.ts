@@ -10,6 +10,8 @@ export async function mustHaveScope(
 ): Promise<ServiceToken> {
   const token = await identity.verifyServiceToken(serviceToken);
   if (!token.scopes.includes(scope))
-    throw new ParleyError('SCOPE_REQUIRED', `the token lacks the scope ${scope}`, { scope });
+    throw new ParleyError('SCOPE_REQUIRED', `the token does not have the ${scope} scope`, {
+      scope,
+    });
   return token;
 }

@@ -70,7 +70,7 @@ export class FilePages implements HttpService {
     const sha256 = Buffer.from(request.query.get('sha256') ?? '', 'base64url');
     const announced = headerOf(request, 'content-length');
     if (announced !== '' && Number(announced) !== sizeBytes)
-      throw new ParleyError('BAD_FIELD', `this part has ${sizeBytes} bytes`, {
+      throw new ParleyError('BAD_FIELD', `this part must have ${sizeBytes} bytes`, {
         field: 'sizeBytes',
       });
     await this.#options.files.take(
@@ -98,7 +98,7 @@ export class FilePages implements HttpService {
     };
     if (headerOf(request, 'if-none-match') === etag) return { status: 304, headers };
     // Check before sending anything, because afterwards an error can only be signaled by closing the connection.
-    if (!(await files.has(key))) throw new ParleyError('MEDIA_UNKNOWN', 'there is no such file');
+    if (!(await files.has(key))) throw new ParleyError('MEDIA_UNKNOWN', 'file not found');
     const range = rangeOf(request.headers['range'], headerOf(request, 'if-range'), etag, size);
     const { from, until } = range ?? { from: 0, until: size };
     return {

@@ -14,7 +14,7 @@ export function laterMedia(current: () => MediaService | undefined): MediaServic
       if (media === undefined)
         throw new ParleyError(
           'BACKEND_UNAVAILABLE',
-          'files cannot be looked up at the moment',
+          'file lookups are temporarily unavailable',
           {},
           { retryAfterMs: 1000 },
         );

@@ -177,7 +177,7 @@ export class Push implements PushCalls, PushHandlers {
       } catch (thrown) {
         const { message } = toParleyError(thrown);
         if (message !== trouble && !this.#isStopped)
-          log.warn('push notifications wait; chats go on', { cause: message });
+          log.warn('push notifications are delayed; messaging continues', { cause: message });
         trouble = message;
         await sleep(AGAIN_MS, undefined, { ref: false });
       }

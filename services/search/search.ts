@@ -97,7 +97,7 @@ export class Search implements SearchPort, SearchHandlers {
       clock: REAL_CLOCK,
     });
     this.#follower = new JournalFollower({
-      name: 'the index of messages',
+      name: 'search indexing',
       journal,
       positions: this.#followerPositions(),
       consumer: this.#indexer,
@@ -184,7 +184,7 @@ export class Search implements SearchPort, SearchHandlers {
     await this.#way.rest(workedMs);
     if (!this.#isUnsettled && !this.#follower.isStopped) return;
     this.#isUnsettled = false;
-    throw new NotHeld('the shards of this worker change');
+    throw new NotHeld("this worker's shard assignment is changing");
   }
 
   /** A failure is not cached, so the next call retries. */
@@ -195,7 +195,7 @@ export class Search implements SearchPort, SearchHandlers {
         ? thrown
         : new ParleyError(
             'BACKEND_UNAVAILABLE',
-            'the index of messages cannot be reached',
+            'the search index is unavailable',
             {},
             { cause: thrown },
           );

@@ -57,7 +57,7 @@ function started(): ChildProcess {
     if (launcher !== child) return;
     launcher = undefined;
     for (const id of [...waiting.keys()])
-      take(id)?.failed(new Error('the process that starts others has ended'));
+      take(id)?.failed(new Error('the launcher process has exited'));
   };
   child.once('error', ended).once('exit', ended);
   return child;

@@ -111,8 +111,10 @@ export class SendHook implements Metered {
     const { clock, log, unanswered } = this.#parts;
     this.#misses = 0;
     this.#pausedUntilMs = clock.monotonicMs() + PAUSE_MS;
-    const meanwhile = unanswered === 'send' ? 'go without it' : 'are refused';
-    log.warn(`PARLEY_SEND_HOOK_URL does not answer: for a minute messages ${meanwhile}`, { cause });
+    const meanwhile = unanswered === 'send' ? 'bypass it' : 'are rejected';
+    log.warn(`PARLEY_SEND_HOOK_URL is not responding: messages ${meanwhile} for one minute`, {
+      cause,
+    });
   }
 
   /** Logs at most once a minute. */
@@ -121,8 +123,8 @@ export class SendHook implements Metered {
     this.#misses = 0;
     if (clock.monotonicMs() < this.#saidMs + PAUSE_MS) return;
     this.#saidMs = clock.monotonicMs();
-    const cause = thrown instanceof SyntaxError ? 'the answer is no JSON' : String(thrown);
-    log.warn('PARLEY_SEND_HOOK_URL gives no verdict on a message', { cause });
+    const cause = thrown instanceof SyntaxError ? 'the response is not JSON' : String(thrown);
+    log.warn('PARLEY_SEND_HOOK_URL returned an invalid response', { cause });
   }
 
   #without(outcome: 'unanswered' | 'paused', retryAfterMs: number): Verdict {
@@ -155,5 +157,5 @@ function verdictIn(body: string): Verdict {
   if (action === 'allow') return ALLOW;
   if ((action === 'refuse' || action === 'change') && typeof text === 'string')
     return { is: action, text };
-  throw new Error('the answer names no action: allow, refuse or change');
+  throw new Error('the response has no valid action: allow, refuse or change');
 }

@@ -127,7 +127,7 @@ export class Webhooks implements WebhookHandlers {
         ? thrown
         : new ParleyError(
             'BACKEND_UNAVAILABLE',
-            'no webhooks at the moment',
+            'webhooks are temporarily unavailable',
             {},
             { cause: thrown },
           );

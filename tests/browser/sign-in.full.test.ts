@@ -247,7 +247,7 @@ describe('signing in', () => {
     await toProvider(stranger);
     await stranger.getByText('Can’t reach').waitFor();
     const found = await doctor();
-    assert.match(found, /could not use the provider of sign-ins/);
+    assert.match(found, /could not use the identity provider/);
     assert.match(found, /cannot use the identity provider .*connection was refused/);
   });
 });
@@ -353,7 +353,7 @@ describe('groups synced from the provider', () => {
     assert.deepEqual(await hers(), ['deck', 'galley']);
     assert.match(
       server.log,
-      new RegExp(`${groups.full}.*GROUP_FULL.*does not follow the provider`),
+      new RegExp(`${groups.full}.*GROUP_FULL.*cannot sync a group with the identity provider`),
     );
   });
 

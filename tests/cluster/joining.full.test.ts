@@ -115,9 +115,9 @@ describe('adding and removing a cluster node', function () {
     assert.equal(readFileSync(keyFile, 'utf8'), readFileSync(join(root, 'key'), 'utf8'));
     for (const file of [keyFile, `${added.dataDir}.env`])
       assert.equal(statSync(file).mode & 0o777, 0o600);
-    assert.match((await parley(added.dataDir, 'join', code)).said, /\.key is there already/);
+    assert.match((await parley(added.dataDir, 'join', code)).said, /\.key already exists/);
     const elsewhere = join(root, 'elsewhere');
-    assert.match((await parley(elsewhere, 'join', code)).said, /the code was used already/);
+    assert.match((await parley(elsewhere, 'join', code)).said, /the code has already been used/);
 
     await Promise.all([added.start({}, LEVEL_MS), restartInTurn(longer)]);
     await untilWell(ask, 4);
@@ -130,7 +130,7 @@ describe('adding and removing a cluster node', function () {
     assert.equal(state?.clusterNodes.length, 4);
     assert.ok(shardsHeld > 0);
 
-    assert.match((await ask('node', 'remove', '4')).said, /first parley node drain 4/);
+    assert.match((await ask('node', 'remove', '4')).said, /run parley node drain 4 first/);
     assert.equal((await ask('node', 'drain', '4')).status, 0);
     let shorter = '';
     const mayGo = async (): Promise<boolean> => {

@@ -105,7 +105,7 @@ describe('admin commands in a cluster', () => {
   it('`status` and `doctor` cover all nodes', async () => {
     await untilWell(parley, 3);
     const { out } = await parley('status');
-    assert.match(out, /\nNODE .*STATE\n1 .* serves\n2 .* serves\n3 .* serves\n$/);
+    assert.match(out, /\nNODE .*STATE\n1 .* serving\n2 .* serving\n3 .* serving\n$/);
   });
 
   it('`trace` lists each hop of a message with its node', async () => {
@@ -161,8 +161,8 @@ describe('admin commands in a cluster', () => {
       const { out } = await parley('shard', 'list');
       assert.match(out, new RegExp(`\\n5 +node ${to} `));
     }
-    assert.match((await parley('shard', 'transfer', '99', '1')).said, /there is no shard 99/);
-    assert.match((await parley('node', 'drain', '7')).said, /PARLEY_CLUSTER_NODES names 1, 2, 3/);
+    assert.match((await parley('shard', 'transfer', '99', '1')).said, /shard 99 does not exist/);
+    assert.match((await parley('node', 'drain', '7')).said, /PARLEY_CLUSTER_NODES lists 1, 2, 3/);
     assert.equal((await parley('node', 'drain', 'x')).status, 2);
   });
 
@@ -200,7 +200,7 @@ describe('admin commands in a cluster', () => {
     process.kill(killed.pid, 'SIGKILL');
     const { status, out } = await parley('doctor');
     assert.equal(status, 1);
-    assert.match(out, /^node 3 is unreachable: nobody answers at .*What to do: start it/m);
+    assert.match(out, /^node 3 is unreachable: no response from .*What to do: start it/m);
     await cluster.servesAgain(killed);
   });
 

@@ -7,7 +7,7 @@ import { BackupKit } from '../system/backup-kit.ts';
 import type { ServerUnderTest } from '../system/server-under-test.ts';
 import { SHARDS, ThreeBrokers, WAIT_MS, started } from './three-brokers.ts';
 
-const OLD_DATA = 'the data of this node are from before the cluster was recovered';
+const OLD_DATA = "this node's data is from before the cluster was recovered";
 
 describe('cluster recovery', function () {
   this.timeout(4 * WAIT_MS);
@@ -43,7 +43,7 @@ describe('cluster recovery', function () {
     }
     assert.match(
       (await recover(first, ...survivors, '--epoch', epoch)).said,
-      /has begun epoch \d+ already/,
+      /has already started epoch \d+/,
     );
     await started(first, second, third);
     // Another survivor's shard is not reported as missing here until its leader has added this node.

@@ -80,9 +80,9 @@ describe('nodes with one role each', () => {
     const list = (await parley(broker, 'node', 'list')).out;
     assert.match(list, /\n1 +broker .*\n2 +broker .*\n3 +broker .*\n4 +gateway .*\n5 +gateway /);
     const refused = await parley(broker, 'shard', 'transfer', '3', '4');
-    assert.match(refused.said, /node 4 holds no conversations/);
+    assert.match(refused.said, /node 4 stores no conversations/);
     assert.equal((await parley(east, 'shard', 'transfer', '3', '2')).status, 0);
-    assert.match((await parley(broker, 'user', 'list')).said, /ask one that serves people/);
+    assert.match((await parley(broker, 'user', 'list')).said, /use a gateway node/);
   });
 
   it('a broker serves only health checks, and only gateways are advertised to clients', async () => {
@@ -100,7 +100,10 @@ describe('nodes with one role each', () => {
     assert.equal((await parley(broker, 'node', 'drain', '5')).status, 0);
     const drains = async (): Promise<boolean> => (await named(east)).at(-1)?.draining === true;
     await waitFor(drains, 'the other gateway to tell it');
-    assert.match((await parley(broker, 'node', 'drain', '4')).said, /no other node serves people/);
+    assert.match(
+      (await parley(broker, 'node', 'drain', '4')).said,
+      /no other node currently serves clients/,
+    );
     assert.equal((await parley(broker, 'node', 'undrain', '5')).status, 0);
   });
 
@@ -138,7 +141,10 @@ describe('nodes with one role each', () => {
     await waitFor(() => isAt(east, 'closed'), 'the other gateway to know it');
     const list = async (): Promise<string> => (await parley(broker, 'settings', 'list')).out;
     await waitFor(async () => /SIGNUP +set .* closed\n/.test(await list()), 'a broker to know it');
-    assert.match((await parley(broker, 'settings', 'unset', 'signup')).said, /knows no accounts/);
+    assert.match(
+      (await parley(broker, 'settings', 'unset', 'signup')).said,
+      /has no access to accounts/,
+    );
     assert.equal((await parley(east, 'settings', 'unset', 'signup')).status, 0);
     assert.match(
       await ask('ListAudit', { by: 'root', act: 'admin.set-settings' }),

@@ -33,7 +33,7 @@ describe('a node with the wrong disk', function () {
     const identity = fileOf(foreign, 'cluster.json');
     await first.stop();
     await once(first.spawn({ PARLEY_DATA_DIR: foreign.dataDir }), 'close');
-    assert.match(first.log, /the data of this node belong to another cluster/);
+    assert.match(first.log, /this node's data belongs to a different cluster/);
     await untilLed(second, third);
     await foreign.start({}, WAIT_MS);
     assert.equal(fileOf(foreign, 'cluster.json'), identity);

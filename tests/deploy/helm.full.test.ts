@@ -165,7 +165,7 @@ describe('pods of the Helm chart', () => {
       const other = (number % 3) + 1;
       await waitForSuccess(async () => {
         const list = await pods.exec(other, ['parley', 'node', 'list']);
-        assert.equal(list.match(/ 16 +0 .* serves$/gm)?.length, 3, list);
+        assert.equal(list.match(/ 16 +0 .* serving$/gm)?.length, 3, list);
       }, RETRY);
       assert.match(await pods.preStop(number), new RegExp(`Node ${number} is drained`));
       assert.match(await hub.sh(`curl -si ${pods.url(number)}/readyz`), /^HTTP\S+ 503/);

@@ -38,8 +38,8 @@ describe('npm start in a fresh clone', () => {
         cwd: clone,
         env,
       });
-      assert.equal(/taking Node [\d.]+ from npm/.test(first), version.startsWith('20.'), first);
-      assert.doesNotMatch(second, /taking Node|Installing packages/);
+      assert.equal(/installing Node [\d.]+ from npm/.test(first), version.startsWith('20.'), first);
+      assert.doesNotMatch(second, /installing Node|Installing packages/);
       for (const name of ['mocha', '@biomejs', '@bufbuild/buf', 'oxlint', 'uWebSockets.js'])
         assert.ok(!existsSync(join(clone, 'node_modules', name)), `${name} was installed`);
       const size = execFileSync('du', ['-sm', 'node_modules'], { cwd: clone, encoding: 'utf8' });

@@ -16,7 +16,7 @@ import { ServerUnderTest } from '../system/server-under-test.ts';
 import { PostgresUnderTest, urlOf } from './postgres-under-test.ts';
 import { START_MS, WAIT_MS } from './snapshot-kit.ts';
 
-const OLD_DATA = 'the data of this node are from before the cluster was recovered';
+const OLD_DATA = "this node's data is from before the cluster was recovered";
 const OPEN = 'connected to the log engine';
 
 describe('a node that disagrees with its cluster about the log engine', () => {
@@ -50,10 +50,10 @@ describe('a node that disagrees with its cluster about the log engine', () => {
     // Point the founder at a missing database so that it cannot finish creating the cluster alone. Otherwise the other
     // node would simply join.
     first.spawn({ PARLEY_LOG_URL: onEngine.PARLEY_LOG_URL.replace('/postgres?', '/absent?') });
-    await waitFor(() => first.log.includes('waits for the others'), 'the founder', {
+    await waitFor(() => first.log.includes('waiting for the others'), 'the founder', {
       timeoutMs: WAIT_MS,
     });
-    await refusedStart(second, [/founded with PARLEY_LOG_URL, which this node lacks/]);
+    await refusedStart(second, [/created with PARLEY_LOG_URL, which is not set on this node/]);
     await first.kill();
     await Promise.all([first, second].map((node) => node.start(onEngine, START_MS)));
     const isFounded = ({ dataDir }: ServerUnderTest): boolean =>

@@ -115,9 +115,9 @@ describe('the migrated logs of a single server', () => {
     await goesOn();
     const wrong = urlOf([postgres]).replace(encodeURIComponent(PASSWORD), 'not-this-one');
     for (const [to, cause] of [
-      ['db.example/chat', /logs go to own, to postgres:/],
+      ['db.example/chat', /must be own, postgres:/],
       [' ', /--to is empty/],
-      [wrong, /node 1 cannot follow this move: .*password/],
+      [wrong, /node 1 cannot take part in this move: .*password/],
     ] as const) {
       const { code, said: told } = await parley.run(['log', 'move', '--to', to]);
       assert.notEqual(code, 0);
@@ -156,7 +156,7 @@ describe('the migrated logs of a single server', () => {
 
   it('reject sends with the reason while the engine is unavailable, and resume automatically', async () => {
     await postgres.kill();
-    await waitFor(async () => /log engine is away/.test(await ready()), 'readyz', {
+    await waitFor(async () => /log engine is unavailable/.test(await ready()), 'readyz', {
       timeoutMs: WAIT_MS_MAX,
     });
     assert.match((await parley.run(['doctor'])).out, /cannot use the log engine/);

@@ -81,7 +81,7 @@ describe('snapshots of logs in PostgreSQL', () => {
 
     it('reject a node with another key file, which does not bootstrap a second cluster', async () => {
       await loseDisk(server);
-      const words = [/snapshots\/cluster was sealed with another key file/];
+      const words = [/snapshots\/cluster was encrypted with a different key file/];
       await refusedStart(server, words, {
         ...withMedia,
         PARLEY_KEY_FILE: join(server.root, 'other.key'),
@@ -119,7 +119,10 @@ describe('snapshots of logs in PostgreSQL', () => {
       const own = { ...withMedia, PARLEY_LOG_URL: '' };
       assert.match((await kit.run(['recover'], own)).said, /log engine may hold messages.*--force/);
       await loseDisk(server);
-      assert.match((await kit.run(['restore', kit.place], withMedia)).said, /take PARLEY_LOG_URL/);
+      assert.match(
+        (await kit.run(['restore', kit.place], withMedia)).said,
+        /remove PARLEY_LOG_URL/,
+      );
       rmSync(folder, { recursive: true });
       const restored = await kit.run(['restore', kit.place], own);
       assert.equal(restored.code, 0, restored.said);

@@ -68,7 +68,7 @@ describe('three nodes with one Redis', () => {
 
   it('keep serving without Redis and warn that each node counts separately, until Redis is back', async () => {
     await redis.kill();
-    await waitFor(async () => /^(ready\nRedis is away.*\n){3}$/.test(await readiness()));
+    await waitFor(async () => /^(ready\nRedis is unavailable.*\n){3}$/.test(await readiness()));
     await redis.start();
     await waitFor(async () => (await readiness()) === 'ready\n'.repeat(3));
   });

@@ -87,7 +87,7 @@ describe('the accounts service and the admin commands', () => {
     assert.match(token, /^pst_[\w-]{43}$/);
     const { name, scopes, tokenId } = await running.identity.verifyServiceToken(token);
     assert.deepEqual([name, ...scopes], ['billing', 'act_as', 'broker']);
-    assert.match(parley('token', 'list').out, new RegExp(`^${tokenId}  \\d{4}-.*live.*billing`));
+    assert.match(parley('token', 'list').out, new RegExp(`^${tokenId}  \\d{4}-.*active.*billing`));
 
     const revoked = parley('token', 'revoke', tokenId);
     assert.equal(revoked.status, 0);

@@ -33,7 +33,7 @@ describe('backups taken while users write and processes are killed', function ()
       const pid = backupProcess(server.pid);
       if (pid !== undefined) process.kill(pid, 'SIGKILL');
       const { code, said } = await killed;
-      assert.ok(code === 0 || /its process ended before it had done/.test(said), said);
+      assert.ok(code === 0 || /the backup process exited before it finished/.test(said), said);
     }
     const whole = await kit.run(['backup', 'list', kit.place, '--json']);
     assert.equal(whole.code, 0, whole.said);

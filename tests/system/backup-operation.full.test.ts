@@ -28,13 +28,13 @@ describe('operating backups', () => {
     mkdirSync(other);
     const refusal = async (more = {}): Promise<string> =>
       (await kit.run(['restore', kit.place], { ...to, ...more })).said;
-    assert.match(await refusal(), /other\/data\.key is missing: put the saved copy/);
+    assert.match(await refusal(), /other\/data\.key is missing: restore your saved copy/);
     writeFileSync(join(other, 'data.key'), readFileSync(`${server.dataDir}.key`));
     const stranger = new ServerUnderTest();
     await stranger.start();
     await stranger.stop();
     const theirs = { PARLEY_KEY_FILE: `${stranger.dataDir}.key` };
-    assert.match(await refusal(theirs), /is not the one that the backup of .* was encrypted with/);
+    assert.match(await refusal(theirs), /does not match the backup from/);
     const theirBackup = new BackupKit(stranger).run(['backup', 'to', kit.place]);
     assert.match((await theirBackup).said, /holds the backups of another server/);
     await stranger.remove();

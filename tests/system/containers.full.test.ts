@@ -63,7 +63,7 @@ describe("starting a second container on a server's data", () => {
     const code = await server.stop();
     for (const pid of postgres) if (isAlive(pid)) process.kill(pid, 'SIGCONT');
     assert.equal(code, 70, server.log);
-    assert.match(server.log, /the accounts did not end in 4000 ms/);
+    assert.match(server.log, /the accounts service did not stop in 4000 ms/);
     await server.start();
     assert.match(server.log, /"verdict":"clean"/);
     await isKnown(ana);
@@ -76,7 +76,7 @@ describe("starting a second container on a server's data", () => {
     await server.kill();
     const second = await runToEnd(server.settings, [], ELSEWHERE);
     assert.equal(second.code, 1, second.stderr);
-    assert.match(second.stderr, /another container runs a PostgreSQL on .*start again/);
+    assert.match(second.stderr, /another container is running PostgreSQL on .*start again/);
     assert.ok(isAlive(postmaster));
     await server.start();
     assert.ok(!isAlive(postmaster), 'ended where it can be seen');

@@ -165,7 +165,7 @@ describe('the operator API over HTTP and the audit log', () => {
     assert.match(await parley('audit', 'verify', '--holds', hash), /^[0-9a-f]{32}$/);
     await assert.rejects(
       parley('audit', 'verify', '--holds', hash.replaceAll(/./g, '0')),
-      /no entry/,
+      /no longer exists/,
     );
   });
 

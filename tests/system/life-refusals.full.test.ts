@@ -47,7 +47,7 @@ describe('invalid settings', () => {
     for (const word of [
       /PARLEY_HTTP_PORT: "eighty"/,
       /PARLEY_SHARDS: "0"/,
-      /PARLEY_LOG_LEVEL: "loud" is none of/,
+      /PARLEY_LOG_LEVEL: "loud" is not one of/,
       /--flush-interval-ms: "1"/,
       /--no-such-flag/,
     ])
@@ -64,7 +64,7 @@ describe('invalid settings', () => {
   it('a data directory that cannot be created is reported with a fix', async () => {
     const { code, stderr } = await runToEnd({ PARLEY_DATA_DIR: '/dev/null/data' });
     assert.equal(code, 1, stderr);
-    assert.match(stderr, /\/dev\/null\/data cannot be made.*PARLEY_DATA_DIR/);
+    assert.match(stderr, /\/dev\/null\/data cannot be created.*PARLEY_DATA_DIR/);
   });
 });
 
@@ -95,7 +95,7 @@ describe('a first start without a network', () => {
     start.stderr.on('data', (bytes: Buffer) => (said += bytes.toString()));
     try {
       await waitFor(() => said.includes('npm config set proxy'), 'the warning');
-      assert.match(said, /http:\/\/127\.0\.0\.1:9 does not answer \(ECONNREFUSED\)/);
+      assert.match(said, /http:\/\/127\.0\.0\.1:9 is not responding \(ECONNREFUSED\)/);
     } finally {
       const exited = once(start, 'exit');
       process.kill(-(start.pid ?? assert.fail()), 'SIGKILL');
@@ -219,7 +219,7 @@ describe('startup safety checks (R224)', () => {
 
   it('reject the wrong key file without opening or changing anything', async () => {
     writeFileSync(`${server.dataDir}.key`, formatKey(randomBytes(KEY_BYTES)));
-    await refusedStart(server, [/key file is not the one/, /put the right one back/]);
+    await refusedStart(server, [/key file does not match/, /restore the correct key file/]);
   });
 
   it('reject a missing key file next to existing data and never replace it', async () => {
@@ -258,7 +258,7 @@ describe('startup safety checks (R224)', () => {
   it('reject a state store whose log is missing', async () => {
     const wal = join(server.dataDir, 'store-0', 'wal');
     for (const name of readdirSync(wal)) if (name.endsWith('.wal')) rmSync(join(wal, name));
-    await refusedStart(server, [/store-0\/wal is missing or not whole/, /backup/]);
+    await refusedStart(server, [/store-0\/wal is missing or incomplete/, /backup/]);
   });
 
   for (const part of ['store-0', 'store-0/keys', 'postgres'])
@@ -266,7 +266,7 @@ describe('startup safety checks (R224)', () => {
       const away = join(server.root, 'away');
       renameSync(join(server.dataDir, part), away);
       try {
-        const words = new RegExp(`data/${part}\\S* is missing or not whole`);
+        const words = new RegExp(`data/${part}\\S* is missing or incomplete`);
         await refusedStart(server, [words, /put it back/, /backup/]);
         assert.ok(!existsSync(join(server.dataDir, part)), 'nothing was made in its place');
       } finally {

@@ -48,7 +48,7 @@ describe('a running server', () => {
     assert.equal((await page('/livez')).status, 200);
     for (const path of ['/readyz', '//readyz', '//livez'])
       assert.match(await (await fetch(server.url + path)).text(), /^(ready|live)\n$/, path);
-    assert.match(server.log, /key file was made: .*data\.key[\s\S]*Save a copy/);
+    assert.match(server.log, /Created a new key file: .*data\.key[\s\S]*Save a copy/);
     assert.match(server.log, /PARLEY_NO_SUCH_THING is set but there is no such setting/);
   });
 
@@ -376,7 +376,7 @@ describe('accounts on an external PostgreSQL', () => {
     const refused = await logIn();
     assert.equal(refused.status, 503);
     assert.match(JSON.stringify(refused.body), /BACKEND_UNAVAILABLE/);
-    assert.match(server.log, /the accounts' database is away/);
+    assert.match(server.log, /the accounts database is unavailable/);
     target = await postgres.start();
     assert.equal(urlOf(target), env.PARLEY_POSTGRES_URL, 'the same one is back');
     await waitFor(async () => (await logIn()).status === 200, 'sign-ins go on');

@@ -86,7 +86,7 @@ describe('monitoring', () => {
       /delivered to 1 of 1, read by 0\nben: delivered\n.* delivered to a device +node 1, dev_\w+/,
     ])
       assert.match(quick, hop);
-    assert.doesNotMatch(quick, /Sails|no connection|not connected/);
+    assert.doesNotMatch(quick, /Sails|offline|not connected/);
 
     await server.stop();
     const late = direct.send({ text: { body: 'Sails down?' } });
@@ -95,10 +95,10 @@ describe('monitoring', () => {
     await Promise.all([live(ana.client), live(ben.client)]);
     await waitFor(async () => late.state.get().is === 'DELIVERED', 'its delivery');
     const slow = await traced(await place(late), '--user', 'ben');
-    assert.match(slow, /written +its device had no connection, or was still uploading a file/);
+    assert.match(slow, /written +the device was offline, or was still uploading a file/);
     assert.match(slow, /\+\d+\.\d s +received by a gateway/);
     const [, messageId = ''] = /^message (msg_\w+)/.exec(quick) ?? [];
-    assert.match(await traced(messageId), /Unknown: what node 1 did: it remembers nothing before/);
+    assert.match(await traced(messageId), /Unknown: activity on node 1: it has no records before/);
     const outageS = await metric('parley_gateway_outage_seconds_total');
     assert.ok(outageS > AWAY_MS / 1000 && outageS < 120, `${outageS} s`);
   });

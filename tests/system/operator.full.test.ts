@@ -191,7 +191,7 @@ describe('operator commands', () => {
       new RegExp(`\n${reportId} .* open +troll +1 +rita +He insults me\\.\n`),
     );
     const shown = await parley(['report', 'show', reportId]);
-    assert.match(shown.out, /^about +troll .*\nreported by +rita /);
+    assert.match(shown.out, /^user +troll .*\nreported by +rita /);
     assert.ok(shown.out.includes('\n  you\\u{202e} are nobody\n'), shown.out);
     assert.match(shown.out, / UTC {2}read by \w/);
     const closed = await parley(['report', 'close', reportId, '--note', 'warned him']);
@@ -264,7 +264,7 @@ describe('operator commands', () => {
     await server.kill();
     const { status, out } = await parley(['status']);
     assert.equal(status, 3);
-    assert.match(out, /is not running: no server runs on this data directory/);
+    assert.match(out, /is not running: no server is running on this data directory/);
     assert.match((await parley(['user', 'disable', 'ana'])).said, /^ana is disabled/);
     assert.match((await parley(['user', 'list', '--disabled'])).out, /\nana +disabled /);
     const unknown = await parley(['user', 'show', 'nobody']);

@@ -204,7 +204,7 @@ describe('privacy', () => {
     const talk = String(sent['conversationId']);
     await parley('hold', 'add', 'dan', '--reason', 'case 12');
     await waitFor(
-      async () => (await parley('hold', 'list')).out.includes('in force'),
+      async () => (await parley('hold', 'list')).out.includes(' active '),
       'the hold is on',
     );
     await call(`DELETE /v1/conversations/${talk}/messages/${String(sent['sequence'])}`, dan);

@@ -23,7 +23,7 @@ import { unpack } from '../compat/unpack.ts';
 import { ServerUnderTest } from './server-under-test.ts';
 
 const COMPAT = fileURLToPath(new URL('../compat', import.meta.url));
-const TAKEN_OVER = /the state store was written by an older version/g;
+const TAKEN_OVER = /converting a state store from an older version/g;
 const run = promisify(execFile);
 
 const PLAIN_NAMES = `select from users where username is not null or display_name <> ''

@@ -35,6 +35,6 @@ describe('OpenTelemetry', () => {
     assert.equal(span?.name, 'GET /v1/users/{id}');
     assert.deepEqual([span?.traceId, span?.parentId], [TRACE_ID, PARENT]);
     assert.equal(span?.attributes['parley.reason'], 'TOKEN_INVALID');
-    assert.match(server.log, /spans are sent by OTLP/);
+    assert.match(server.log, /exporting spans over OTLP/);
   });
 });

@@ -52,7 +52,7 @@ describe('an upgrade of one node', () => {
     await goesOn(load);
     await world('fill', server.url, server.root);
     assert.equal(await featureLevel(server.url), RELEASE.featureLevel);
-    assert.equal(server.log.includes('the upgrade is held'), HAS_NEW_LEVEL, server.log);
+    assert.equal(server.log.includes('the upgrade is on hold'), HAS_NEW_LEVEL, server.log);
     const backups = new BackupKit(server);
     await backups.make();
     // A faulty new version may crash, so the released version must be able to replay the new version's write-ahead log.

@@ -8,6 +8,6 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const folder = join(root, 'dist/site');
 rmSync(folder, { recursive: true, force: true });
 const { pages, deadLinks } = buildSite({ root, folder });
-for (const link of deadLinks) process.stderr.write(`a link leads nowhere: ${link}\n`);
+for (const link of deadLinks) process.stderr.write(`broken link: ${link}\n`);
 process.stdout.write(`${pages} pages: open ${join(folder, 'index.html')}\n`);
 process.exitCode = deadLinks.length === 0 ? 0 : 1;

@@ -118,7 +118,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
     fill(0);
     await refusedStart(server, [
       /no space left|ENOSPC|disk is full/i,
-      /free some space|free space/,
+      /free some space|free disk space/,
     ]);
     assert.ok(!isAlive(server.postmasterPid() ?? 2 ** 22), 'no PostgreSQL is left');
     rmSync(filler);
@@ -146,7 +146,7 @@ describe('a disk that fills up (R144, R210, R224)', () => {
       void execFileSync('mount', ['-o', `remount,${how}`, server.dataDir]);
     remount('ro');
     try {
-      await refusedStart(server, [/cannot be written to \(EROFS\)/, /check/]);
+      await refusedStart(server, [/is not writable \(EROFS\)/, /check/]);
     } finally {
       remount('rw');
     }

@@ -29,7 +29,7 @@ describe('a server whose disk stops responding', () => {
     const ended = server.stop();
     await waitFor(() => !isAlive(pid), 'the end', { timeoutMs: DRAIN_DEADLINE_MS + 5000 });
     assert.equal(await ended, null, 'by a signal');
-    assert.match(server.log, /stopping took too long; the process ends anyway/);
+    assert.match(server.log, /shutdown timed out; exiting anyway/);
     assert.notEqual(await unanswered, 201);
     await server.killAll();
     await server.start();
